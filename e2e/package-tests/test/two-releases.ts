@@ -25,11 +25,14 @@ const PACKAGES = [
  * Bundles a program with the sources of the packages under `root`. It can import a private module
  * as `@quorate/NAME/src/PATH`.
  */
-async function bundle(program, root, outfile) {
+async function bundle(program, root, outfile, moved = {}) {
   const resolve = ({ path }) => {
     const [, name, ...subpath] = path.split("/");
     const directory = join(root, "packages", name);
-    if (subpath[0] === "src") return { path: join(directory, ...subpath) };
+    if (subpath[0] === "src") {
+      const source = subpath.slice(1).join("/");
+      return { path: join(directory, "src", moved[source] ?? source) };
+    }
     const { exports } = JSON.parse(readFileSync(join(directory, "package.json"), "utf8"));
     return { path: join(directory, exports[[".", ...subpath].join("/")]["@quorate/source"]) };
   };
@@ -47,9 +50,15 @@ async function bundle(program, root, outfile) {
 
 /**
  * Returns a new directory with `old.mjs`, bundled with the sources of `release`, and `new.mjs`. The
- * program may use only names, paths and options that both have.
+ * program may use only names and options that both have.
+ *
+ * @param moved For a private module whose `PATH` has changed since `release`, the earlier one.
  */
-export async function bundleBoth(program: string, release = PREVIOUS_RELEASE): Promise<string> {
+export async function bundleBoth(
+  program: string,
+  release = PREVIOUS_RELEASE,
+  moved: Record<string, string> = {},
+): Promise<string> {
   const scratch = mkdtempSync(join(tmpdir(), "upgrade-"));
   const paths = PACKAGES.flatMap((name) => [
     `packages/${name}/src`,
@@ -59,7 +68,7 @@ export async function bundleBoth(program: string, release = PREVIOUS_RELEASE): P
     cwd: ROOT,
   });
   execFileSync("tar", ["xf", "old.tar"], { cwd: scratch });
-  await bundle(program, scratch, join(scratch, "old.mjs"));
+  await bundle(program, scratch, join(scratch, "old.mjs"), moved);
   await bundle(program, ROOT, join(scratch, "new.mjs"));
   return scratch;
 }

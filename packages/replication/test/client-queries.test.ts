@@ -5,11 +5,8 @@ import { createMemoryNetwork } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
 import { ClientCalls } from "../src/replicate/client/client-calls.ts";
 import { NodeLink } from "../src/replicate/client/node-link.ts";
-import {
-  CLIENT_PROTOCOL,
-  encode,
-  encodeResult,
-} from "../src/replicate/protocol/client-protocol.ts";
+import { encodeResult } from "../src/replicate/entries/sent-results.ts";
+import { CLIENT_PROTOCOL, encode } from "../src/replicate/protocol/client-protocol.ts";
 import { QueryTurns } from "../src/replicate/server/query-turns.ts";
 import { decodeValue } from "../src/replicate/state/state-codec.ts";
 

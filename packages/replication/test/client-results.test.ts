@@ -1,7 +1,6 @@
 import { expect, it } from "vitest";
 import { ClientResults } from "../src/replicate/server/client-results.ts";
-import { encodeResult } from "../src/replicate/protocol/client-protocol.ts";
-import { ResultEncoder } from "../src/replicate/entries/sent-results.ts";
+import { encodeResult, ResultEncoder } from "../src/replicate/entries/sent-results.ts";
 
 it("holds no more bytes for a client's results than their encodings have", () => {
   const values = [undefined, 7, "soup".repeat(50)];

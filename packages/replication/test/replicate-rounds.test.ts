@@ -1,12 +1,11 @@
 // All replicas share one decoder, so only a comparison with plain objects can find a bug in it.
 import { describe, expect, test } from "vitest";
-import { unwrap } from "../src/replicate/protocol/client-protocol.ts";
 import { toProgram } from "../src/replicate/definition/definition.ts";
 import { encodeEntry } from "../src/replicate/entries/entry.ts";
 import { Replica } from "../src/replicate/replica/replica.ts";
 import { runQuery } from "../src/replicate/state/run-action.ts";
 import { runRound } from "../src/replicate/rounds/run-round.ts";
-import { splitResults } from "../src/replicate/entries/sent-results.ts";
+import { splitResults, unwrap } from "../src/replicate/entries/sent-results.ts";
 import { decodeValue, encodeValue } from "../src/replicate/state/state-codec.ts";
 import { deepCopy } from "../src/replicate/state/value-copier.ts";
 import { Submission } from "../src/replicate/rounds/submission.ts";

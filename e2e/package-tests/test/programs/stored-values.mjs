@@ -2,8 +2,8 @@
 // generated values. stored-values.long.test.ts bundles it with the sources of two releases.
 import { createHash } from "node:crypto";
 import { inspect } from "node:util";
-import { encodeResult } from "@quorate/replication/src/replicate/protocol/client-protocol.ts";
 import { decodeEntry } from "@quorate/replication/src/replicate/entries/entry.ts";
+import { encodeResult } from "@quorate/replication/src/replicate/entries/sent-results.ts";
 import { copyCall } from "@quorate/replication/src/replicate/protocol/pending-calls.ts";
 import { Replica } from "@quorate/replication/src/replicate/replica/replica.ts";
 import { runQuery } from "@quorate/replication/src/replicate/state/run-action.ts";

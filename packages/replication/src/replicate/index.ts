@@ -4,7 +4,14 @@
  *
  * @packageDocumentation
  */
-export type { ActionEvent } from "./history/action-history.ts";
+export type {
+  ActionContext,
+  EventContext,
+  TimerContext,
+  TimerInfo,
+  TimerSetup,
+} from "./definition/contexts.ts";
+export type { ActionEvent, StateChange } from "./history/action-history.ts";
 export { openBackup, type StateBackup } from "./backups/backup-file.ts";
 export type { BackupMetrics, BackupOptions } from "./backups/backup-schedule.ts";
 export type { ClientLimits } from "./server/client-server.ts";
@@ -17,23 +24,20 @@ export {
 export type { ListenerOptions, ReplicatedClient } from "./client/replicated-client.ts";
 export {
   type ActionCalls,
-  type ActionContext,
   type Actions,
-  type Definition,
   defineState,
-  type TimerContext,
+  type Definition,
 } from "./definition/definition.ts";
 export type { CallMetrics } from "./protocol/pending-calls.ts";
 export type { ReplicateOptions } from "./node/replicate.ts";
 export type {
+  FollowerLag,
   Replicated,
   ReplicatedMetrics,
   ReplicatedStatus,
-  StateChange,
 } from "./api/replicated.ts";
-export type { FollowerLag } from "./api/replicated.ts";
-export type { TimerControl, TimerInfo, TimerSetup } from "./timers/timer-control.ts";
+export type { TimerControl } from "./timers/timer-control.ts";
 export { subscribe } from "./topics/subscribe.ts";
-export type { EventContext, TopicSubscribeOptions, TopicUpdate } from "./topics/topics.ts";
+export type { TopicSubscribeOptions, TopicUpdate } from "./topics/topics.ts";
 export { deepCopy } from "./state/value-copier.ts";
 export type { TestCluster, TestClusterOptions } from "./testing/test-cluster.ts";

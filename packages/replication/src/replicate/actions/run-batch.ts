@@ -1,11 +1,11 @@
 import { ByteWriter } from "../../core/byte-writer.ts";
 import type { Program } from "../definition/definition.ts";
+import type { EmittedEvent } from "../entries/emitted-events.ts";
 import { type Batch, type Call, isTimerCall, OUTCOME, type RanBatch } from "../entries/entry.ts";
-import { type BatchScope, type CallResult, runCall } from "./run-call.ts";
 import { PendingState } from "../state/pending-state.ts";
 import { Transaction } from "../state/transaction.ts";
 import type { Timers } from "../timers/timers.ts";
-import type { EmittedEvent } from "../entries/emitted-events.ts";
+import { type BatchScope, type CallResult, runCall } from "./run-call.ts";
 
 /** The committed values that calls start from. */
 export interface Committed {

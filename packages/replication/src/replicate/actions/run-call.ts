@@ -2,13 +2,15 @@ import { type Random, seededRandom } from "@quorate/runtime";
 import { randomInt, randomUUID } from "node:crypto";
 import { requireThat } from "../../driver/node-options.ts";
 import { ReplicationError } from "../../replication-error.ts";
+import type { EventContext } from "../definition/contexts.ts";
 import type { Program } from "../definition/definition.ts";
+import { type EmittedEvent, EmittedEvents } from "../entries/emitted-events.ts";
 import type { Batch, Call } from "../entries/entry.ts";
-import { describeThrown } from "../timers/failed-timers.ts";
 import { type ActionResult, requireSynchronous, runAction } from "../state/run-action.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { ValueCopier } from "../state/value-copier.ts";
 import type { WriteOutput } from "../state/write-encoder.ts";
+import { describeThrown } from "../timers/failed-timers.ts";
 import { TIMER_COMMANDS } from "../timers/timer-control.ts";
 import {
   type ScheduledCall,
@@ -16,8 +18,6 @@ import {
   type Timers,
   type TimerWrite,
 } from "../timers/timers.ts";
-import { type EmittedEvent, EmittedEvents } from "../entries/emitted-events.ts";
-import type { EventContext } from "../topics/topics.ts";
 import { warnAboutReturnedCollection } from "./warnings.ts";
 
 /** What the calls of one batch run on. */

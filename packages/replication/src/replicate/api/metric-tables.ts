@@ -1,16 +1,9 @@
-/** The Prometheus metrics of `replicate()` and its clients. */
+/** The Prometheus metrics of a node. */
 import type { Durations } from "@quorate/runtime/metrics";
 import type { MetricTable } from "@quorate/runtime/metrics/internal";
 import type { MemberMetrics } from "../../member/member.ts";
-import type { CallMetrics } from "../protocol/pending-calls.ts";
+import { CALL_METRICS } from "../protocol/pending-calls.ts";
 import type { ReplicatedMetrics } from "./replicated.ts";
-
-export const CALL_METRICS: MetricTable<CallMetrics & { call: Durations }> = {
-  calls: ["counter", "Calls made on this node or client, or served for clients."],
-  failedCalls: ["counter", "Calls that the cluster could not serve."],
-  pendingCalls: ["gauge", "Calls that wait for their result."],
-  call: ["histogram", "Time from a call until its result or failure."],
-};
 
 export const REPLICATE_METRICS: MetricTable<
   Omit<ReplicatedMetrics, keyof MemberMetrics> & { call: Durations }

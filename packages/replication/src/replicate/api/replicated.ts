@@ -2,9 +2,9 @@ import type { NetworkAddress, TlsOptions } from "@quorate/transport/tcp";
 import type { MemberHealth, MemberMetrics, RemoveOptions } from "../../member/member.ts";
 import type { WaitOptions } from "../../replicated-log.ts";
 import type { ReplicationError } from "../../replication-error.ts";
-import type { ActionEvent } from "../history/action-history.ts";
 import type { BackupMetrics } from "../backups/backup-schedule.ts";
 import type { ActionCalls, ActionsOf, QueriesOf, StateOf } from "../definition/definition.ts";
+import type { ActionEvent, StateChange } from "../history/action-history.ts";
 import type { CallMetrics } from "../protocol/pending-calls.ts";
 import type { TimerControl } from "../timers/timer-control.ts";
 
@@ -140,14 +140,6 @@ export interface Replicated<
    * that.
    */
   stop(): Promise<void>;
-}
-
-/** Everything that changed the state since the previous notification. */
-export interface StateChange {
-  /** The log index of the last change. It is the same on all nodes, and never decreases. */
-  readonly index: number;
-  /** The names of the actions, each once. Empty if the state was only replaced as a whole. */
-  readonly actions: readonly string[];
 }
 
 /** The metrics of the member, of this node's calls, and of its replica. */

@@ -3,11 +3,12 @@ import { is } from "@quorate/runtime/options/internal";
 import { SnapshotFile } from "../../driver/snapshot/snapshot-file.ts";
 import { MEMBER_DEPENDENCY_RULES } from "../../member/member-options.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
+import type { TimerInfo } from "../definition/contexts.ts";
 import { UNUSED_DEFINITION_RULES } from "../definition/definition.ts";
 import type { VersionedState } from "../replica/migration.ts";
 import type { FrozenReplica } from "../replica/replica.ts";
 import { decodeImage, encodeImage } from "../replica/state-image.ts";
-import { listTimers, type TimerInfo } from "../timers/timer-control.ts";
+import { listTimers } from "../timers/timer-control.ts";
 
 type StoredBackup = VersionedState & Pick<StateBackup, "createdAtMs" | "index">;
 

@@ -2,11 +2,11 @@ import { type Clock, type FileSystem, pause } from "@quorate/runtime";
 import { emitFailure } from "@quorate/runtime/internal";
 import { is, messageOf, required, type Rule } from "@quorate/runtime/options/internal";
 import type { ReplicatedLog } from "../../replicated-log.ts";
-import { verifyBackup, writeBackup } from "./backup-file.ts";
 import type { Peers } from "../readiness/peers.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import type { Reads } from "../readiness/reads.ts";
 import type { FrozenReplica, Replica } from "../replica/replica.ts";
+import { verifyBackup, writeBackup } from "./backup-file.ts";
 import { type BackupName, digest, formatName, parseNames } from "./backup-names.ts";
 import { type BackupStore, UNFINISHED } from "./backup-store.ts";
 

@@ -1,9 +1,9 @@
 import { emitWarning } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
-import { readBackup } from "./backup-file.ts";
 import type { Program } from "../definition/definition.ts";
-import { migrate, type VersionedState } from "../replica/migration.ts";
 import type { Peers } from "../readiness/peers.ts";
+import { migrate, type VersionedState } from "../replica/migration.ts";
+import { readBackup } from "./backup-file.ts";
 import { parseNames } from "./backup-names.ts";
 import { type BackupStore, openStore, type StoreParts } from "./backup-store.ts";
 

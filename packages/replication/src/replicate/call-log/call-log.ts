@@ -4,8 +4,8 @@
  * hashes then installs its state on all replicas, because those could differ unnoticed.
  */
 import { describeValue } from "@quorate/runtime/options/internal";
-import type { Batch, Checkpoint, RanBatch } from "../entries/entry.ts";
 import { type RoundScope, runBatch } from "../actions/run-batch.ts";
+import type { Batch, Checkpoint, RanBatch } from "../entries/entry.ts";
 import { DISCARD, TIMER_COMMANDS } from "../timers/timer-control.ts";
 import { HashedTransaction, withTimers } from "./hashed-transaction.ts";
 

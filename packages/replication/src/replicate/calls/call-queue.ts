@@ -5,9 +5,9 @@ import type { OperationDetails, WritePhases } from "@quorate/runtime/tracing";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { WriteTiming } from "../../driver/write/write-timing.ts";
 import { ReplicationError } from "../../replication-error.ts";
-import type { BatchRouter } from "./batch-router.ts";
-import { type SentResult, unwrap } from "../protocol/client-protocol.ts";
+import type { CallResult } from "../actions/run-call.ts";
 import { type Call, type RanBatch, SMALL_ENTRY_BYTES } from "../entries/entry.ts";
+import { type SentResult, splitResults, unwrap } from "../entries/sent-results.ts";
 import {
   type CallMetrics,
   CALLS,
@@ -19,13 +19,12 @@ import {
 import type { Peers } from "../readiness/peers.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import type { Replica } from "../replica/replica.ts";
-import type { CallResult } from "../actions/run-call.ts";
 import type { RunOutcome } from "../rounds/runner.ts";
-import { splitResults } from "../entries/sent-results.ts";
+import { Submission } from "../rounds/submission.ts";
 import { decodeValue } from "../state/state-codec.ts";
 import type { SizeLimit } from "../state/value-copier.ts";
-import { Submission } from "../rounds/submission.ts";
 import type { ScheduledCall } from "../timers/timers.ts";
+import type { BatchRouter } from "./batch-router.ts";
 
 interface PendingCall {
   readonly call: Call;

@@ -2,11 +2,11 @@ import type { Clock } from "@quorate/runtime";
 import { emitFailure, emitWarning } from "@quorate/runtime/internal";
 import { describeValue, messageOf } from "@quorate/runtime/options/internal";
 import type { ReplicatedLog } from "../../replicated-log.ts";
-import type { CallQueue } from "./call-queue.ts";
 import type { Peers } from "../readiness/peers.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import type { Replica } from "../replica/replica.ts";
 import { describeOrphan, type ScheduledCall } from "../timers/timers.ts";
+import type { CallQueue } from "./call-queue.ts";
 
 interface Parts {
   readonly log: ReplicatedLog<Replica>;

@@ -1,9 +1,9 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { type ActionEvent, defer, deliver, isChosen } from "../history/action-history.ts";
+import { type Cursor, encode } from "../protocol/client-protocol.ts";
 import { deepCopy } from "../state/value-copier.ts";
 import type { NodeLink } from "./node-link.ts";
-import { type Cursor, encode } from "../protocol/client-protocol.ts";
 import type { ListenerOptions } from "./replicated-client.ts";
 
 interface Subscription {

@@ -5,6 +5,9 @@ import { OperationChannel, outsideTraces } from "@quorate/runtime/tracing/intern
 import type { TraceHeaders } from "@quorate/runtime/tracing";
 import { WriteTiming } from "../../driver/write/write-timing.ts";
 import { ReplicationError } from "../../replication-error.ts";
+import type { Call } from "../entries/entry.ts";
+import { type SentResult, unwrap } from "../entries/sent-results.ts";
+import { encode, LARGEST_REQUEST_BYTES, type Problem } from "../protocol/client-protocol.ts";
 import {
   type CallMetrics,
   CALLS,
@@ -13,16 +16,8 @@ import {
   SLOW_ATTEMPT_MS,
   takeBatch,
 } from "../protocol/pending-calls.ts";
-import type { Call } from "../entries/entry.ts";
 import { decodeValue } from "../state/state-codec.ts";
 import type { NodeLink } from "./node-link.ts";
-import {
-  encode,
-  LARGEST_REQUEST_BYTES,
-  type Problem,
-  type SentResult,
-  unwrap,
-} from "../protocol/client-protocol.ts";
 
 /** The results of a batch share one reply, so this leaves at least 64 KiB for each. */
 const MAX_BATCH_CALLS = 125;

@@ -11,8 +11,8 @@ import {
 } from "@quorate/transport/tcp";
 import { randomName } from "../../core/random-id.ts";
 import { requireThat } from "../../driver/node-options.ts";
-import { MemberList } from "../../member/member-list.ts";
 import { canonicalAddresses } from "../../identity/member-address.ts";
+import { MemberList } from "../../member/member-list.ts";
 import {
   ADDRESSES_RULE,
   DEFAULT_CLUSTER_NAME,
@@ -20,18 +20,18 @@ import {
   MEMBER_OPTION_RULES,
 } from "../../member/member-options.ts";
 import type { MemberTransport } from "../../member/member-transport.ts";
-import { CALL_METRICS } from "../api/metric-tables.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
-import type { ActionEvent } from "../history/action-history.ts";
 import { UNUSED_DEFINITION_RULES } from "../definition/definition.ts";
+import type { ActionEvent } from "../history/action-history.ts";
+import { CLIENT_PREFIX } from "../protocol/client-protocol.ts";
+import { CALL_METRICS } from "../protocol/pending-calls.ts";
 import { requireOutsideAction } from "../state/run-action.ts";
 import { SUBSCRIBERS } from "../topics/subscribe.ts";
 import { TopicFeed } from "../topics/topic-feed.ts";
-import { remoteSource } from "../topics/topic-sources.ts";
 import { ChangeFeed } from "./change-feed.ts";
 import { ClientCalls } from "./client-calls.ts";
 import { NodeLink } from "./node-link.ts";
-import { CLIENT_PREFIX } from "../protocol/client-protocol.ts";
+import { remoteSource } from "./remote-source.ts";
 import type { ClientDefinition, ListenerOptions, ReplicatedClient } from "./replicated-client.ts";
 
 /** Options for `connect`. The properties of a definition are accepted too, and have no effect. */

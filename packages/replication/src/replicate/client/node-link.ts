@@ -5,13 +5,13 @@ import { type RequestOptions, TransportError } from "@quorate/transport";
 import { withTraces } from "@quorate/transport/internal";
 import { wasNotSent } from "@quorate/transport/internal";
 import type { MemberList } from "../../member/member-list.ts";
-import { decodeValue } from "../state/state-codec.ts";
 import {
   CLIENT_PROTOCOL,
   EVENTS_PROTOCOL,
   type Problem,
   type Reply,
 } from "../protocol/client-protocol.ts";
+import { decodeValue } from "../state/state-codec.ts";
 
 /** After a node has sent nothing for this long, the client moves to the next. */
 const SILENCE_MS = 2_500;

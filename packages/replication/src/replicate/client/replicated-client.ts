@@ -1,8 +1,7 @@
 import type { TlsOptions } from "@quorate/transport/tcp";
-import type { ActionEvent } from "../history/action-history.ts";
 import type { ActionCalls } from "../definition/definition.ts";
+import type { ActionEvent, StateChange } from "../history/action-history.ts";
 import type { CallMetrics } from "../protocol/pending-calls.ts";
-import type { StateChange } from "../api/replicated.ts";
 
 /** The part of a definition's type that a client uses. */
 export interface ClientDefinition {

@@ -10,52 +10,7 @@ import { requireThat } from "../../driver/node-options.ts";
 import { validate } from "../../replication-error.ts";
 import { ValueCopier } from "../state/value-copier.ts";
 import { isObject, kindOf } from "../state/value-kind.ts";
-import type { TimerSetup } from "../timers/timer-control.ts";
-import type { EventContext } from "../topics/topics.ts";
-
-/** The value of `this` in an action. */
-export interface ActionContext {
-  /**
-   * The time of the call, in milliseconds since 1970, from the clock of the node that made it,
-   * unless the other nodes disagree. Only `repair()` can decrease it. Timers and test
-   * clusters follow this time.
-   */
-  readonly now: number;
-  /** Returns a number that is at least 0 and less than 1. Unpredictable, unless `random` is injected. */
-  random(): number;
-  /** Returns a version 4 UUID. Fit for secrets, unless `random` is injected. */
-  randomUUID(): string;
-}
-
-/**
- * The value of `this` in an action, with the functions that change timers.
- *
- * @typeParam A The actions against which `schedule` is checked. Inside a definition, it is inferred.
- */
-export interface TimerContext<A = any> extends ActionContext {
-  /**
-   * Runs `action` with `args` exactly once, at or after the time `at`. This replaces a pending timer
-   * of the same name. If the calling action throws, nothing is scheduled.
-   *
-   * @param at Milliseconds since 1970, such as `this.now + 60_000`, or a Date.
-   * @throws {ReplicationError} `invalid-option`, `not-storable`; `overloaded` if 1,000,000 timers
-   * are pending.
-   */
-  schedule<Name extends string>(
-    name: string,
-    at: number | Date,
-    action: Name extends keyof A ? Name : string extends Name ? Name : keyof A,
-    ...args: ArgumentsOf<A, NoInfer<Name>>
-  ): void;
-  /** Cancels a timer, and returns whether it was pending. */
-  cancel(name: string): boolean;
-}
-
-type ArgumentsOf<A, Name> = Name extends keyof A
-  ? A[Name] extends (this: never, state: never, ...args: infer Args) => unknown
-    ? Args
-    : never
-  : unknown[];
+import type { EventContext, TimerContext, TimerSetup } from "./contexts.ts";
 
 /**
  * Functions that change the state. Each receives the state and then the caller's arguments. An

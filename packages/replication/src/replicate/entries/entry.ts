@@ -1,8 +1,8 @@
 import { ReplicationError } from "../../replication-error.ts";
-import type { SentResults } from "./sent-results.ts";
 import { decodeValue, encodeValue } from "../state/state-codec.ts";
 import type { TimerWrite } from "../timers/timers.ts";
 import type { EmittedEvent } from "./emitted-events.ts";
+import type { SentResults } from "./sent-results.ts";
 
 /**
  * The name of an action and its arguments. If `timer` is set, the call runs that timer with its

@@ -1,10 +1,24 @@
-/** The results of a batch in the form in which the log carries them to its caller. */
+/** The results of actions and queries, in the form in which the log and replies carry them. */
+import { markNotApplied } from "@quorate/runtime/errors/internal";
 import { ReplicationError } from "../../replication-error.ts";
-import { encodeDetailed, encodeResult } from "../protocol/client-protocol.ts";
-import type { CallResult } from "../actions/run-call.ts";
+import { encodeValue } from "../state/state-codec.ts";
+import { ValueCopier } from "../state/value-copier.ts";
+import {
+  detailError,
+  type ErrorOrigin,
+  isError,
+  reviveError,
+  type SentError,
+  summarizeError,
+} from "./sent-error.ts";
 
 /** Half of the transport's limit for a message. */
 export const MAX_RESULT_BYTES: number = 8 * 1024 * 1024;
+
+/** How an action or a query ended. */
+export type SentResult =
+  | { readonly kind: "returned" | "thrown"; readonly value: unknown }
+  | ({ readonly kind: "error" } & SentError);
 
 export interface SentResults {
   /** Each encoded `SentResult`, in one buffer because a buffer for each takes many times its size. */
@@ -34,7 +48,7 @@ export class ResultEncoder {
   };
 
   /** @param results Each returned value must be what `encode` made of it. */
-  finish(results: readonly CallResult[]): SentResults {
+  finish(results: readonly { hasRun: boolean; threw: boolean; value: unknown }[]): SentResults {
     const encoded = results.map(({ hasRun, threw, value }) => {
       if (threw) return this.#encodeThrown(value);
       return hasRun ? (value as Uint8Array) : encodeResult(false, undefined);
@@ -69,4 +83,36 @@ export class ResultEncoder {
     this.bytes = bytes;
     return result;
   }
+}
+
+/** A returned value must be a copy, as from `runQuery`. @throws {ReplicationError} `not-storable`. */
+export function encodeResult(threw: boolean, value: unknown): Uint8Array {
+  if (threw && isError(value)) return encode({ kind: "error", ...summarizeError(value) });
+  try {
+    if (!threw) return encode({ kind: "returned", value });
+  } catch {
+    // The copier's error names the part that cannot be stored.
+  }
+  const copy = new ValueCopier().copy(value, threw ? "the thrown value" : "the result");
+  return encode({ kind: threw ? "thrown" : "returned", value: copy });
+}
+
+/** Encodes an error with its stack and fields. Returns undefined if it is none, or is too large. */
+export function encodeDetailed(thrown: unknown, maxBytes: number): Uint8Array | undefined {
+  if (!isError(thrown)) return undefined;
+  const encoded = encode({ kind: "error", ...detailError(thrown) });
+  return encoded.length <= maxBytes ? encoded : undefined;
+}
+
+/** Returns the value, or throws as the function did. */
+export function unwrap(result: SentResult, origin: ErrorOrigin): unknown {
+  if (result.kind === "returned") return result.value;
+  if (result.kind !== "error") throw result.value;
+  const error = reviveError(result, origin);
+  // An action that throws is rolled back. A node of 0.2.0 also sends `outcome-unknown` this way.
+  throw error instanceof ReplicationError ? error : markNotApplied(error);
+}
+
+function encode(result: SentResult): Uint8Array {
+  return encodeValue(result);
 }

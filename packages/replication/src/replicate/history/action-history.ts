@@ -1,7 +1,7 @@
 import type { Actions } from "../definition/definition.ts";
 import { type Batch, decodeEntry, OUTCOME, type RanBatch } from "../entries/entry.ts";
-import type { History, HistoryBatch } from "./history.ts";
 import { ValueCopier } from "../state/value-copier.ts";
+import type { History, HistoryBatch } from "./history.ts";
 
 /** An action that was applied without throwing. */
 export type AppliedAction<A = Actions<never>> = {
@@ -27,6 +27,14 @@ export interface ActionGap {
 
 /** What a listener of `onChange` gets with the option `eachAction`. */
 export type ActionEvent<A = Actions<never>> = AppliedAction<A> | ActionGap;
+
+/** Everything that changed the state since the previous notification. */
+export interface StateChange {
+  /** The log index of the last change. It is the same on all nodes, and never decreases. */
+  readonly index: number;
+  /** The names of the actions, each once. Empty if the state was only replaced as a whole. */
+  readonly actions: readonly string[];
+}
 
 export type ActionHistory = History<AppliedAction>;
 

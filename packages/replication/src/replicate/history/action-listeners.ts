@@ -1,6 +1,7 @@
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { validate } from "../../replication-error.ts";
+import { deepCopy } from "../state/value-copier.ts";
 import {
   type ActionEvent,
   type ActionHistory,
@@ -8,7 +9,6 @@ import {
   deliver,
 } from "./action-history.ts";
 import { History } from "./history.ts";
-import { deepCopy } from "../state/value-copier.ts";
 
 interface Subscription {
   readonly listener: (event: ActionEvent) => void;

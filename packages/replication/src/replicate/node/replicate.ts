@@ -12,8 +12,8 @@ import {
 } from "../../member/member-options.ts";
 import { startRunningMember } from "../../member/start-member.ts";
 import { validate } from "../../replication-error.ts";
+import type { Replicated } from "../api/replicated.ts";
 import { BACKUP_OPTIONS_RULE, type BackupOptions } from "../backups/backup-schedule.ts";
-import { CLIENT_LIMITS_RULE, type ClientLimits } from "../server/client-server.ts";
 import {
   type Actions,
   type Definition,
@@ -23,9 +23,9 @@ import {
   type StateOf,
   toProgram,
 } from "../definition/definition.ts";
-import type { Replicated } from "../api/replicated.ts";
-import { ReplicatedNode } from "./replicated-node.ts";
+import { CLIENT_LIMITS_RULE, type ClientLimits } from "../server/client-server.ts";
 import { PART_BYTES } from "../transfer/state-sender.ts";
+import { ReplicatedNode } from "./replicated-node.ts";
 
 /** The definition of the state, and where this node stores it and finds its cluster. */
 export interface ReplicateOptions<
@@ -87,7 +87,8 @@ const MIN_COMMAND_BYTES = 2 * PART_BYTES;
  * Starts a node of a replicated state on the given algorithm. Applications call `replicate` of
  * `@quorate/raft` or `@quorate/paxos` instead.
  *
- * @param backupFileSystem Holds the backups, if the file system of the data directory does not.
+ * @param testCluster Set for the nodes of a test cluster. They share one clock, and write backups to
+ * another file system than their data.
  */
 export async function replicateWith<
   State extends object,
@@ -97,7 +98,7 @@ export async function replicateWith<
   consensus: Consensus,
   options: ReplicateOptions<State, A> & { readonly queries?: Q | undefined },
   dependencies?: MemberDependencies,
-  backupFileSystem?: FileSystem,
+  testCluster?: { readonly backupFileSystem: FileSystem },
 ): Promise<Replicated<State, A, Q>> {
   const [checked, injected] = validate.withDependencies(
     "replicate",
@@ -149,7 +150,8 @@ export async function replicateWith<
     restoreFrom,
     clock,
     random,
-    fileSystem: backupFileSystem ?? fileSystem,
+    isClockShared: testCluster !== undefined,
+    fileSystem: testCluster?.backupFileSystem ?? fileSystem,
   };
   const node = new ReplicatedNode<StateOf<State>, A, Q & QueriesOf<State>>(settings);
   return outsideTraces(() =>

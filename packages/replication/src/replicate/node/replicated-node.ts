@@ -13,51 +13,50 @@ import type { NetworkAddress, TlsOptions } from "@quorate/transport/tcp";
 import { WAIT_RULES } from "../../call-arguments.ts";
 import { randomName } from "../../core/random-id.ts";
 import type { MemberHealth, RemoveOptions, RunningMember } from "../../member/member.ts";
+import { MEMBER_METRICS } from "../../member/metric-tables.ts";
 import type { WaitOptions } from "../../replicated-log.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
-import { type ActionEvent, defer } from "../history/action-history.ts";
-import { ActionListeners, wantsEachAction } from "../history/action-listeners.ts";
+import { explainTimers, warnAboutInitialState } from "../actions/warnings.ts";
+import { REPLICATE_METRICS } from "../api/metric-tables.ts";
+import type {
+  FollowerLag,
+  Replicated,
+  ReplicatedMetrics,
+  ReplicatedStatus,
+} from "../api/replicated.ts";
 import { readBackup, writeBackup } from "../backups/backup-file.ts";
 import { type BackupOptions, BackupSchedule } from "../backups/backup-schedule.ts";
 import { openStore, requireS3Client } from "../backups/backup-store.ts";
 import { FirstRestore } from "../backups/first-restore.ts";
 import { BatchRouter } from "../calls/batch-router.ts";
 import { CallQueue } from "../calls/call-queue.ts";
-import { ClientResults } from "../server/client-results.ts";
-import { type ClientLimits, ClientServer } from "../server/client-server.ts";
-import { CLIENT_PREFIX } from "../protocol/client-protocol.ts";
-import type { ActionCalls, Program } from "../definition/definition.ts";
-import { EntryWriter } from "../rounds/entry-writer.ts";
-import type { RanBatch } from "../entries/entry.ts";
 import { TimerFiring } from "../calls/fire-timers.ts";
-import { initialState, migrate } from "../replica/migration.ts";
+import type { ActionCalls, Program } from "../definition/definition.ts";
+import type { RanBatch } from "../entries/entry.ts";
+import { type ActionEvent, defer, type StateChange } from "../history/action-history.ts";
+import { ActionListeners, wantsEachAction } from "../history/action-listeners.ts";
 import { serveOperators } from "../operator/serve-operators.ts";
-import { type BackupProfile, Peers } from "../readiness/peers.ts";
+import { CLIENT_PREFIX } from "../protocol/client-protocol.ts";
 import { copyCall } from "../protocol/pending-calls.ts";
+import { type BackupProfile, Peers } from "../readiness/peers.ts";
 import { Readiness } from "../readiness/readiness.ts";
 import { Reads } from "../readiness/reads.ts";
+import { initialState, migrate } from "../replica/migration.ts";
 import { Replica } from "../replica/replica.ts";
-import type {
-  FollowerLag,
-  Replicated,
-  ReplicatedMetrics,
-  ReplicatedStatus,
-  StateChange,
-} from "../api/replicated.ts";
-import { requireOutsideAction, runQuery } from "../state/run-action.ts";
+import { EntryWriter } from "../rounds/entry-writer.ts";
 import { Runner } from "../rounds/runner.ts";
-import { StateSender } from "../transfer/state-sender.ts";
-import { StateSync } from "../transfer/state-sync.ts";
-import type { ScheduledCall } from "../timers/timers.ts";
+import { ClientResults } from "../server/client-results.ts";
+import { type ClientLimits, ClientServer } from "../server/client-server.ts";
+import { requireOutsideAction, runQuery } from "../state/run-action.ts";
 import { createTimerControl, type TimerControl } from "../timers/timer-control.ts";
+import type { ScheduledCall } from "../timers/timers.ts";
 import { SUBSCRIBERS } from "../topics/subscribe.ts";
 import { TopicFeed } from "../topics/topic-feed.ts";
 import { TopicHub } from "../topics/topic-hub.ts";
-import { localSource } from "../topics/topic-sources.ts";
+import { StateSender } from "../transfer/state-sender.ts";
+import { StateSync } from "../transfer/state-sync.ts";
+import { localSource } from "./local-source.ts";
 import { Upkeep } from "./upkeep.ts";
-import { explainTimers, warnAboutInitialState } from "../actions/warnings.ts";
-import { MEMBER_METRICS } from "../../member/metric-tables.ts";
-import { REPLICATE_METRICS } from "../api/metric-tables.ts";
 
 interface Settings {
   readonly program: Program;
@@ -71,6 +70,7 @@ interface Settings {
   readonly backups: BackupOptions | undefined;
   readonly restoreFrom: string | undefined;
   readonly clock: Clock;
+  readonly isClockShared: boolean;
   readonly random: Random;
   readonly fileSystem: FileSystem;
 }
@@ -215,7 +215,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
       restores: restoreFrom !== undefined,
       newest: this.#firstRestore?.newest,
     });
-    const peers = new Peers({ program, log, transport, clock, backupProfile });
+    const peers = new Peers({ ...this.#settings, log, transport, backupProfile });
     const settings = { program, timeoutMs, maxCommandBytes, caller: this.#caller };
     const shared = { ...settings, log, transport, peers, clock, readiness };
     const reads = new Reads(shared);

@@ -7,8 +7,8 @@ import type { Peers } from "../readiness/peers.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Runner } from "../rounds/runner.ts";
-import { SnapshotBudget } from "./snapshot-budget.ts";
 import type { StateSync } from "../transfer/state-sync.ts";
+import { SnapshotBudget } from "./snapshot-budget.ts";
 
 interface Parts {
   readonly log: ReconfigurableNode<Replica>;

@@ -5,15 +5,15 @@ import type { TransportStream } from "@quorate/transport";
 import { ChunkSource } from "../../chunk-source.ts";
 import type { RunningMember } from "../../member/member.ts";
 import { describeMissingRole } from "../../member/roles.ts";
+import type { Replicated } from "../api/replicated.ts";
 import { verifyBackup } from "../backups/backup-file.ts";
 import { StagedFile } from "../backups/staged-file.ts";
 import type { Program } from "../definition/definition.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import type { Reads } from "../readiness/reads.ts";
 import type { Replica } from "../replica/replica.ts";
-import type { Replicated } from "../api/replicated.ts";
-import type { StateSync } from "../transfer/state-sync.ts";
 import { listTimers, selectTimers } from "../timers/timer-control.ts";
+import type { StateSync } from "../transfer/state-sync.ts";
 import { reportCluster } from "./cluster-report.ts";
 import { preview, valueAt } from "./preview.ts";
 import {

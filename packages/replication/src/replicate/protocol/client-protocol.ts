@@ -1,19 +1,9 @@
 /** The requests of `connect()` and the replies of a node. Both are encoded like the state. */
-import { markNotApplied } from "@quorate/runtime/errors/internal";
-import { ReplicationError, type ReplicationErrorCode } from "../../replication-error.ts";
-import type { ActionEvent } from "../history/action-history.ts";
-import type { Call } from "../entries/entry.ts";
-import { encodeValue } from "../state/state-codec.ts";
-import { ValueCopier } from "../state/value-copier.ts";
+import type { ReplicationErrorCode } from "../../replication-error.ts";
 import type { TopicEvent } from "../entries/emitted-events.ts";
-import {
-  detailError,
-  type ErrorOrigin,
-  isError,
-  reviveError,
-  type SentError,
-  summarizeError,
-} from "../entries/sent-error.ts";
+import type { Call } from "../entries/entry.ts";
+import type { ActionEvent } from "../history/action-history.ts";
+import { encodeValue } from "../state/state-codec.ts";
 
 export const CLIENT_PROTOCOL = "quorate.replicate/client";
 /** For `EventsRequest` and `WakeRequest`, whose size is not limited by `maxRequestBytes`. */
@@ -127,41 +117,6 @@ export interface Problem {
   readonly message: string;
 }
 
-/** How an action or a query ended. */
-export type SentResult =
-  | { readonly kind: "returned" | "thrown"; readonly value: unknown }
-  | ({ readonly kind: "error" } & SentError);
-
-export function encode(
-  message: Request | EventsRequest | WakeRequest | Reply | SentResult,
-): Uint8Array {
+export function encode(message: Request | EventsRequest | WakeRequest | Reply): Uint8Array {
   return encodeValue(message);
-}
-
-/** A returned value must be a copy, as from `runQuery`. @throws {ReplicationError} `not-storable`. */
-export function encodeResult(threw: boolean, value: unknown): Uint8Array {
-  if (threw && isError(value)) return encode({ kind: "error", ...summarizeError(value) });
-  try {
-    if (!threw) return encode({ kind: "returned", value });
-  } catch {
-    // The copier's error names the part that cannot be stored.
-  }
-  const copy = new ValueCopier().copy(value, threw ? "the thrown value" : "the result");
-  return encode({ kind: threw ? "thrown" : "returned", value: copy });
-}
-
-/** Encodes an error with its stack and fields. Returns undefined if it is none, or is too large. */
-export function encodeDetailed(thrown: unknown, maxBytes: number): Uint8Array | undefined {
-  if (!isError(thrown)) return undefined;
-  const encoded = encode({ kind: "error", ...detailError(thrown) });
-  return encoded.length <= maxBytes ? encoded : undefined;
-}
-
-/** Returns the value, or throws as the function did. */
-export function unwrap(result: SentResult, origin: ErrorOrigin): unknown {
-  if (result.kind === "returned") return result.value;
-  if (result.kind !== "error") throw result.value;
-  const error = reviveError(result, origin);
-  // An action that throws is rolled back. A node of 0.2.0 also sends `outcome-unknown` this way.
-  throw error instanceof ReplicationError ? error : markNotApplied(error);
 }

@@ -1,4 +1,6 @@
 /** The limits and the batching of calls, which are the same on a node and on a client. */
+import type { Durations } from "@quorate/runtime/metrics";
+import type { MetricTable } from "@quorate/runtime/metrics/internal";
 import { OperationChannel } from "@quorate/runtime/tracing/internal";
 import { ReplicationError } from "../../replication-error.ts";
 import type { Call } from "../entries/entry.ts";
@@ -22,6 +24,13 @@ export interface CallMetrics {
   readonly failedCalls: number;
   readonly pendingCalls: number;
 }
+
+export const CALL_METRICS: MetricTable<CallMetrics & { call: Durations }> = {
+  calls: ["counter", "Calls made on this node or client, or served for clients."],
+  failedCalls: ["counter", "Calls that the cluster could not serve."],
+  pendingCalls: ["gauge", "Calls that wait for their result."],
+  call: ["histogram", "Time from a call until its result or failure."],
+};
 
 /** Copies the arguments, and estimates their size. @throws {ReplicationError} `not-storable`, `too-large`. */
 export function copyCall(

@@ -1,17 +1,18 @@
 import { type Clock, pause } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { ReconfigurableNode } from "../../driver/reconfigurable-log.ts";
-import { agreedTime, MAX_LOG_LEAD_MS, MAX_SKEW_MS } from "./agreed-time.ts";
 import type { Program } from "../definition/definition.ts";
 import type { Replica } from "../replica/replica.ts";
-import { TestClock } from "../testing/test-clock.ts";
 import { TIMER_COMMANDS } from "../timers/timer-control.ts";
+import { agreedTime, MAX_LOG_LEAD_MS, MAX_SKEW_MS } from "./agreed-time.ts";
 
 interface Parts {
   readonly program: Program;
   readonly log: ReconfigurableNode<Replica>;
   readonly transport: Transport;
   readonly clock: Clock;
+  /** Whether all members read this same clock, as in a test cluster. */
+  readonly isClockShared: boolean;
   readonly backupProfile: () => BackupProfile;
 }
 
@@ -136,7 +137,7 @@ export class Peers {
    * before using `timeMs`: the peers' offsets may be outdated too, as after a suspension.
    */
   get hasOwnClockJumped(): boolean {
-    if (this.#parts.clock instanceof TestClock) return false;
+    if (this.#parts.isClockShared) return false;
     return Math.abs(this.#ownOffsetMs - this.#polledOffsetMs) > MAX_SKEW_MS / 2;
   }
 
@@ -248,9 +249,9 @@ export class Peers {
    * within a round trip, so it counts as equal to `ownMs` if it may be.
    */
   #agreedTime(ownMs: number): number {
-    const { clock, log } = this.#parts;
-    // All members read this same clock, and their last reports may precede a jump.
-    if (clock instanceof TestClock) return ownMs;
+    const { clock, log, isClockShared } = this.#parts;
+    // The last reports of the members may precede a jump of the shared clock.
+    if (isClockShared) return ownMs;
     const nowMs = clock.now();
     const othersMs = [...this.#peers.values()].flatMap(({ offset }) => {
       if (!offset) return [];

@@ -1,11 +1,10 @@
 import type { Clock } from "@quorate/runtime";
 import { ReplicationError } from "../../replication-error.ts";
 import { Waiters } from "../../waiters.ts";
-import type { FirstRestore } from "../backups/first-restore.ts";
-import { describeRenaming } from "../replica/declared-properties.ts";
 import type { Program } from "../definition/definition.ts";
-import type { Peers } from "./peers.ts";
+import { describeRenaming } from "../replica/declared-properties.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { Peers } from "./peers.ts";
 
 interface Parts {
   readonly program: Program;
@@ -15,7 +14,7 @@ interface Parts {
   /** Describes the problems of the log and the connections. */
   readonly explainMember: () => readonly string[];
   /** Undefined without `restoreFrom`. */
-  readonly firstRestore: FirstRestore | undefined;
+  readonly firstRestore: { explain(): string } | undefined;
 }
 
 /** Decides whether this node may serve calls and reads, says why not, and waits until it may. */

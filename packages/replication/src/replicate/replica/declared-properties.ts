@@ -5,8 +5,8 @@
 import { emitWarning } from "@quorate/runtime/internal";
 import { describeValue } from "@quorate/runtime/options/internal";
 import type { Program } from "../definition/definition.ts";
-import type { VersionedState } from "./migration.ts";
 import { kindOf } from "../state/value-kind.ts";
+import type { VersionedState } from "./migration.ts";
 
 /** Returns the properties of the `state` option that are not declared yet, if there are any. */
 export function undeclaredIn(

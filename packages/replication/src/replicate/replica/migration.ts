@@ -1,13 +1,13 @@
 import type { Clock } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { ReplicationError } from "../../replication-error.ts";
-import { declaredOf, propertiesOf, renamedProperties } from "./declared-properties.ts";
 import { copyState, type Program } from "../definition/definition.ts";
-import { requireSynchronous } from "../state/run-action.ts";
 import { isStorableState } from "../state/in-slices.ts";
+import { requireSynchronous } from "../state/run-action.ts";
 import { kindOf } from "../state/value-kind.ts";
 import { setUpTimers } from "../timers/timer-control.ts";
 import { describeOrphan, type ScheduledCall } from "../timers/timers.ts";
+import { declaredOf, propertiesOf, renamedProperties } from "./declared-properties.ts";
 
 /** Same as in `Progress`. Backups and states of earlier releases have neither. */
 export interface Lineage {

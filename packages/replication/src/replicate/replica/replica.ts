@@ -6,15 +6,15 @@
  */
 import { ByteReader } from "../../core/byte-reader.ts";
 import type { Committed, StateMachine } from "../../state-machine.ts";
-import { AppliedRound, type TimerArguments } from "../history/action-history.ts";
+import { tentatively, tryCall } from "../actions/run-batch.ts";
 import {
   describeDoubt,
   replayBatch,
   type Verification,
   verifyCalls,
 } from "../call-log/call-log.ts";
-import { undeclaredIn } from "./declared-properties.ts";
 import type { Program } from "../definition/definition.ts";
+import type { TopicEvent } from "../entries/emitted-events.ts";
 import {
   type Batch,
   type Declaration,
@@ -28,17 +28,17 @@ import {
   type Round,
   type TransferEntry,
 } from "../entries/entry.ts";
-import type { Lineage, VersionedState } from "./migration.ts";
-import { isUsed, type Progress, recordBatch } from "./progress.ts";
-import { tentatively, tryCall } from "../actions/run-batch.ts";
-import { decodeImage, encodeImage, type StateImage } from "./state-image.ts";
+import { AppliedRound, type TimerArguments } from "../history/action-history.ts";
 import { FrozenState } from "../state/frozen-state.ts";
 import { adjustKeyCount } from "../state/object-facts.ts";
 import { encodeState } from "../state/state-codec.ts";
 import { setProperty } from "../state/value-kind.ts";
 import { applyWrites } from "../state/write-decoder.ts";
 import { type ScheduledCall, Timers } from "../timers/timers.ts";
-import type { TopicEvent } from "../entries/emitted-events.ts";
+import { undeclaredIn } from "./declared-properties.ts";
+import type { Lineage, VersionedState } from "./migration.ts";
+import { isUsed, type Progress, recordBatch } from "./progress.ts";
+import { decodeImage, encodeImage, type StateImage } from "./state-image.ts";
 import { type Received, type Transfer, TransferReceiver } from "./transfer-receiver.ts";
 
 /** A replica as it was at one moment. It remains valid until `release` is called. */

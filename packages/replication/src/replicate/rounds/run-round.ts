@@ -1,11 +1,11 @@
 /** Runs the waiting batches on the committed state, without changing it. */
 import type { Clock } from "@quorate/runtime";
-import { CLIENT_PREFIX } from "../protocol/client-protocol.ts";
+import { type RoundScope, runBatch, tentatively } from "../actions/run-batch.ts";
 import type { Program } from "../definition/definition.ts";
 import type { RanBatch, Round } from "../entries/entry.ts";
-import type { Replica } from "../replica/replica.ts";
-import { type RoundScope, runBatch, tentatively } from "../actions/run-batch.ts";
 import { ResultEncoder } from "../entries/sent-results.ts";
+import { CLIENT_PREFIX } from "../protocol/client-protocol.ts";
+import type { Replica } from "../replica/replica.ts";
 import type { Submission } from "./submission.ts";
 
 /** A round takes no further batch beyond either limit. */

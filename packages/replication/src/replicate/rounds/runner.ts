@@ -2,10 +2,10 @@ import { type Clock, pause } from "@quorate/runtime";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { ReplicatedLog } from "../../replicated-log.ts";
 import type { Program } from "../definition/definition.ts";
-import type { EntryWriter } from "./entry-writer.ts";
 import type { Round } from "../entries/entry.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { EntryWriter } from "./entry-writer.ts";
 import { runRound } from "./run-round.ts";
 import type { Submission } from "./submission.ts";
 

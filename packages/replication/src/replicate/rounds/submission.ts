@@ -1,6 +1,6 @@
+import type { CallResult } from "../actions/run-call.ts";
 import { type Batch, decodeEntry, encodeEntry } from "../entries/entry.ts";
 import { SLOW_ATTEMPT_MS } from "../protocol/pending-calls.ts";
-import type { CallResult } from "../actions/run-call.ts";
 
 /** A batch on its way into a round. It runs again whenever its round is not applied. */
 export class Submission {

@@ -4,19 +4,11 @@ import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { ReplicatedLog } from "../../replicated-log.ts";
 import { ReplicationError, type ReplicationErrorCode } from "../../replication-error.ts";
-import { type ActionHistory, isChosen } from "../history/action-history.ts";
 import type { BatchRouter } from "../calls/batch-router.ts";
 import type { Program } from "../definition/definition.ts";
 import { SMALL_ENTRY_BYTES } from "../entries/entry.ts";
-import type { Peers } from "../readiness/peers.ts";
-import type { Readiness } from "../readiness/readiness.ts";
-import type { Replica } from "../replica/replica.ts";
-import { runQuery } from "../state/run-action.ts";
-import { MAX_RESULT_BYTES } from "../entries/sent-results.ts";
-import { decodeValue } from "../state/state-codec.ts";
-import { Submission } from "../rounds/submission.ts";
-import type { TopicHub } from "../topics/topic-hub.ts";
-import type { ClientResults } from "./client-results.ts";
+import { encodeDetailed, encodeResult, MAX_RESULT_BYTES } from "../entries/sent-results.ts";
+import { type ActionHistory, isChosen } from "../history/action-history.ts";
 import {
   ATTEMPT_MS,
   type CallsRequest,
@@ -25,8 +17,6 @@ import {
   CLIENT_PROTOCOL,
   type Cursor,
   encode,
-  encodeDetailed,
-  encodeResult,
   EVENTS_PROTOCOL,
   type EventsRequest,
   LARGEST_REQUEST_BYTES,
@@ -35,6 +25,14 @@ import {
   type Request,
   type WakeRequest,
 } from "../protocol/client-protocol.ts";
+import type { Peers } from "../readiness/peers.ts";
+import type { Readiness } from "../readiness/readiness.ts";
+import type { Replica } from "../replica/replica.ts";
+import { Submission } from "../rounds/submission.ts";
+import { runQuery } from "../state/run-action.ts";
+import { decodeValue } from "../state/state-codec.ts";
+import type { TopicHub } from "../topics/topic-hub.ts";
+import type { ClientResults } from "./client-results.ts";
 import { QueryTurns } from "./query-turns.ts";
 import { SERVED, ServedCalls } from "./served-calls.ts";
 

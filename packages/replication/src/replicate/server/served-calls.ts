@@ -3,8 +3,8 @@ import { OperationChannel } from "@quorate/runtime/tracing/internal";
 import type { WritePhases } from "@quorate/runtime/tracing";
 import { batchTraces } from "@quorate/transport/internal";
 import { WriteTiming } from "../../driver/write/write-timing.ts";
-import type { Submission } from "../rounds/submission.ts";
 import type { CallsRequest, Reply } from "../protocol/client-protocol.ts";
+import type { Submission } from "../rounds/submission.ts";
 
 export const SERVED: OperationChannel<"replicate:serve"> = new OperationChannel("replicate:serve");
 

@@ -1,10 +1,10 @@
 import { pause } from "@quorate/runtime";
 import { describeValue } from "@quorate/runtime/options/internal";
 import { ReplicationError } from "../../replication-error.ts";
-import type { Replica } from "../replica/replica.ts";
 import type { Replicated } from "../api/replicated.ts";
-import type { TestClock } from "./test-clock.ts";
+import type { Replica } from "../replica/replica.ts";
 import type { ScheduledCall } from "../timers/timers.ts";
+import type { TestClock } from "./test-clock.ts";
 
 export interface TestMember {
   readonly node: Pick<Replicated<unknown, unknown>, "status" | "ready"> & {

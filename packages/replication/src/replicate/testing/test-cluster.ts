@@ -7,7 +7,7 @@ import { createMemoryNetwork } from "@quorate/transport";
 import type { Consensus } from "../../member/consensus.ts";
 import { MEMBER_DEPENDENCY_RULES } from "../../member/member-options.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
-import { advanceTime, type TestMember } from "./advance-time.ts";
+import type { Replicated } from "../api/replicated.ts";
 import { parseNames } from "../backups/backup-names.ts";
 import { connect } from "../client/connect.ts";
 import type { ReplicatedClient } from "../client/replicated-client.ts";
@@ -18,9 +18,9 @@ import {
   DEFINITION_RULES,
   toProgram,
 } from "../definition/definition.ts";
-import { Replica } from "../replica/replica.ts";
 import { replicateWith } from "../node/replicate.ts";
-import type { Replicated } from "../api/replicated.ts";
+import { Replica } from "../replica/replica.ts";
+import { advanceTime, type TestMember } from "./advance-time.ts";
 import { TestClock } from "./test-clock.ts";
 
 /** Three nodes in one process, with an in-memory network and disks. Their backups are real files. */
@@ -134,7 +134,7 @@ export async function replicateInMemoryWith<
         fileSystem: disks[position],
         createTransport: (address) => network.transport(address),
       },
-      fileSystem,
+      { backupFileSystem: fileSystem },
     );
     return nodes[position];
   };

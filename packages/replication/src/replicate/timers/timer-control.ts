@@ -1,27 +1,11 @@
 /** Access to timers from outside an action: by an operator, for a new state and in a migration. */
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { validate } from "../../replication-error.ts";
-import type { Program, TimerContext } from "../definition/definition.ts";
+import type { TimerFilter, TimerInfo, TimerSetup } from "../definition/contexts.ts";
+import type { Program } from "../definition/definition.ts";
 import { requireSynchronous, runQuery } from "../state/run-action.ts";
 import { deepCopy } from "../state/value-copier.ts";
 import { type ScheduledCall, TimerChanges, Timers } from "./timers.ts";
-
-/** A copy of a pending or a failed timer. Times are in milliseconds since 1970. */
-export interface TimerInfo {
-  readonly name: string;
-  readonly atMs: number;
-  readonly action: string;
-  readonly args: readonly unknown[];
-  /** Present if the action threw. `error` is the thrown value as a string of limited length. */
-  readonly failure?: { readonly atMs: number; readonly error: string };
-}
-
-interface TimerFilter {
-  /** Selects the names that start with this. */
-  readonly prefix?: string | undefined;
-  /** Selects only the failed timers, or only the pending ones. */
-  readonly failed?: boolean | undefined;
-}
 
 /** An operator's access to the timers. `list` is a read, and the other methods are calls. */
 export interface TimerControl {
@@ -36,14 +20,6 @@ export interface TimerControl {
   cancel(name: string): Promise<boolean>;
   /** Deletes the failed timers of this name, and returns whether there were any. */
   discard(name: string): Promise<boolean>;
-}
-
-/** The first argument of `setUpTimers`. */
-export interface TimerSetup extends Pick<TimerContext, "now" | "schedule" | "cancel"> {
-  /** Returns the timers as they were before this function was called. */
-  list(filter?: TimerFilter): TimerInfo[];
-  /** Deletes the failed timers of this name, and returns whether there were any. */
-  discard(name: string): boolean;
 }
 
 type Command = (changes: TimerChanges, name: string) => boolean;

@@ -4,8 +4,8 @@ import { describeValue, is } from "@quorate/runtime/options/internal";
 import { requireThat } from "../../driver/node-options.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
 import type { Program } from "../definition/definition.ts";
-import { FailedTimers, type Failure, type TimerFailure } from "./failed-timers.ts";
 import { ValueCopier } from "../state/value-copier.ts";
+import { FailedTimers, type Failure, type TimerFailure } from "./failed-timers.ts";
 
 /** A call that runs at or after `atMs`. Neither it nor its arguments are ever changed. */
 export interface ScheduledCall {

@@ -13,12 +13,12 @@
  */
 import { emitFailure } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
-import { defer } from "../history/action-history.ts";
+import type { TopicEvent } from "../entries/emitted-events.ts";
 import type { Call } from "../entries/entry.ts";
+import { defer } from "../history/action-history.ts";
 import { encodeValue } from "../state/state-codec.ts";
 import { deepCopy } from "../state/value-copier.ts";
 import { isObject } from "../state/value-kind.ts";
-import type { TopicEvent } from "../entries/emitted-events.ts";
 import type { TopicSubscribeOptions, TopicUpdate } from "./topics.ts";
 
 export interface Subscription extends Pick<TopicSubscribeOptions, "onConnection"> {

@@ -3,6 +3,7 @@ import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { requireThat } from "../../driver/node-options.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
+import { requireTopic } from "../entries/emitted-events.ts";
 import { defer, deliver } from "../history/action-history.ts";
 import type {
   Cursor,
@@ -12,7 +13,6 @@ import type {
   WakeRequest,
 } from "../protocol/client-protocol.ts";
 import { copyCall } from "../protocol/pending-calls.ts";
-import { requireTopic } from "../entries/emitted-events.ts";
 import { type IndexedQuery, type Subscription, Subscriptions } from "./subscriptions.ts";
 import type { TopicSubscribeOptions } from "./topics.ts";
 

@@ -4,9 +4,9 @@
  */
 import type { Clock, Timer } from "@quorate/runtime";
 import { Waiters } from "../../waiters.ts";
-import { ATTEMPT_MS, type EventsReply, type EventsRequest } from "../protocol/client-protocol.ts";
-import { History } from "../history/history.ts";
 import type { TopicEvent } from "../entries/emitted-events.ts";
+import { History } from "../history/history.ts";
+import { ATTEMPT_MS, type EventsReply, type EventsRequest } from "../protocol/client-protocol.ts";
 
 interface Parts {
   readonly clock: Clock;

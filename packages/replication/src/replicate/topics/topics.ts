@@ -1,16 +1,3 @@
-import type { TimerContext } from "../definition/definition.ts";
-
-/** The value of `this` in an action of a definition that has `events`. */
-export interface EventContext<Event, A = any> extends TimerContext<A> {
-  /**
-   * Sends a copy of `event` to the subscribers of `topic`, unless the action throws.
-   *
-   * @throws {ReplicationError} `invalid-option`, `not-storable`; `too-large` if the topic exceeds 200
-   * bytes, or the events of this call exceed about 4 MiB.
-   */
-  emit(topic: string, event: Event): void;
-}
-
 /** The argument of a subscription's listener. `Result` is the result of its query. */
 export type TopicUpdate<Event, Result = undefined> =
   /** The events of one batch of calls share their log index. */

@@ -1,6 +1,6 @@
 import { type Clock, pause } from "@quorate/runtime";
-import { ReplicationError } from "../../replication-error.ts";
 import type { ReplicatedLog } from "../../replicated-log.ts";
+import { ReplicationError } from "../../replication-error.ts";
 import {
   encodeEntry,
   type Entry,
@@ -10,9 +10,9 @@ import {
 import type { Peers } from "../readiness/peers.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { Transfer } from "../replica/transfer-receiver.ts";
 import { encodeInSlices } from "../state/in-slices.ts";
 import type { ScheduledCall } from "../timers/timers.ts";
-import type { Transfer } from "../replica/transfer-receiver.ts";
 
 /** The state that a transfer installs on all replicas. */
 export interface StateToSend extends InstallEffects {

@@ -6,16 +6,16 @@ import { type Clock, pause } from "@quorate/runtime";
 import { emitFailure } from "@quorate/runtime/internal";
 import type { ReconfigurableNode } from "../../driver/reconfigurable-log.ts";
 import { ReplicationError } from "../../replication-error.ts";
+import type { FirstRestore } from "../backups/first-restore.ts";
 import type { Program } from "../definition/definition.ts";
-import type { EntryWriter } from "../rounds/entry-writer.ts";
-import { initialState, migrate, type VersionedState } from "../replica/migration.ts";
 import type { Peers } from "../readiness/peers.ts";
 import type { Readiness } from "../readiness/readiness.ts";
-import type { Replica } from "../replica/replica.ts";
-import type { StateSender, StateToSend } from "./state-sender.ts";
-import { copyInSlices } from "../state/in-slices.ts";
 import { declaredOf } from "../replica/declared-properties.ts";
-import type { FirstRestore } from "../backups/first-restore.ts";
+import { initialState, migrate, type VersionedState } from "../replica/migration.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { EntryWriter } from "../rounds/entry-writer.ts";
+import { copyInSlices } from "../state/in-slices.ts";
+import type { StateSender, StateToSend } from "./state-sender.ts";
 
 interface Parts {
   readonly program: Program;
