@@ -147,9 +147,6 @@ importers:
         specifier: '*'
         version: 8.23.4
     devDependencies:
-      '@oxc-node/core':
-        specifier: ^1.0.3
-        version: 1.0.3
       esbuild:
         specifier: ^0.28.2
         version: 0.28.2
@@ -165,9 +162,6 @@ importers:
 
   docs:
     devDependencies:
-      '@oxc-node/core':
-        specifier: ^1.0.3
-        version: 1.0.3
       '@quorate/packaging':
         specifier: workspace:^
         version: link:../tools/packaging
@@ -2031,9 +2025,6 @@ importers:
 
   tools/bench:
     dependencies:
-      '@oxc-node/core':
-        specifier: ^1.0.3
-        version: 1.0.3
       '@quorate/command-line':
         specifier: workspace:^
         version: link:../command-line
@@ -3277,13 +3268,6 @@ packages:
       '@emnapi/core': ^1.7.1 || 2.0.0-beta.2
       '@emnapi/runtime': ^1.7.1 || 2.0.0-beta.2
 
-  '@napi-rs/wasm-runtime@1.2.7':
-    resolution: {integrity: sha512-zJccwplOAbgfZju95IUHazLnx9RAPtPN2YGJXI6UbrgeaR9QfPjGrQL6ERkSAtnVCA4Q+83ApGyaX5zdpCaKkQ==}
-    engines: {node: ^20.19.0 || ^22.13.0 || >=23.5.0}
-    peerDependencies:
-      '@emnapi/core': ^1.7.1 || 2.0.0-beta.2 || 2.0.0-beta.3
-      '@emnapi/runtime': ^1.7.1 || 2.0.0-beta.2 || 2.0.0-beta.3
-
   '@napi-rs/wasm-runtime@1.3.0':
     resolution: {integrity: sha512-S3gO1nTb64lybyfaHQ4MCRqCvNK34ikSCjkd56vZfSYbOpAHJ+C8Word1j98tZ2J0U8Ao8tG/d4uhSusnNbjNA==}
     engines: {node: ^20.19.0 || ^22.13.0 || >=23.5.0}
@@ -3610,100 +3594,6 @@ packages:
   '@opentelemetry/semantic-conventions@1.45.0':
     resolution: {integrity: sha512-aOP45mbcOKbQVvFWfQmgoOPT8R2iwbbbgl83k4CujGV9BrJhFr3qG55MFpwFs4YLabpuW3HhzUY9eQxPlDqaZw==}
     engines: {node: '>=14'}
-
-  '@oxc-node/core-android-arm-eabi@1.0.3':
-    resolution: {integrity: sha512-Zs92odCCvu+9KsY5mHvVZY4ZcY9DGdEGWl3/rYVvaQ7l+7K68u8t7IL7MqQCWpI1AHlPZFCxJODiOsQO53jKpA==}
-    cpu: [arm]
-    os: [android]
-
-  '@oxc-node/core-android-arm64@1.0.3':
-    resolution: {integrity: sha512-/NX4sBtvqHbqQIaspuZ3Zk/xfFn5AdSIa/ddwfpqaM02tsAVuwVbh66vJ4v0uUJ5X0azUTS4TP0suDYanG5wnQ==}
-    cpu: [arm64]
-    os: [android]
-
-  '@oxc-node/core-darwin-arm64@1.0.3':
-    resolution: {integrity: sha512-9DlrA9fr8jVDUElxGANHi4E/D/rNV2yL5HR3T+IK5YqNM+YJY0ISPLm5Tj+pY2GMZiQFJ5B59NbW2cJhod3bPA==}
-    cpu: [arm64]
-    os: [darwin]
-
-  '@oxc-node/core-darwin-x64@1.0.3':
-    resolution: {integrity: sha512-xi2bwX+IpUsK8Q0HNnFIPEILmAKBv4mHyg1yURkWbnS347oLZAXt+NQyzfBe0lGnV6rRTLHJ6o/VMXI93hGHjQ==}
-    cpu: [x64]
-    os: [darwin]
-
-  '@oxc-node/core-freebsd-x64@1.0.3':
-    resolution: {integrity: sha512-dImbQFUFms7hsYz4lMkLi6CUiC1I5pELhzuPeFjJFLMOkMMmKpNUj1tRj/yqdKgyVDP7sIz443DmL2lcb+7+4Q==}
-    cpu: [x64]
-    os: [freebsd]
-
-  '@oxc-node/core-linux-arm-gnueabihf@1.0.3':
-    resolution: {integrity: sha512-86LTxMGV5XzaMWZTXZbZhlzVlPFl+mtuWY/+VV4CQEk7GQOfWTt0mZBU8ytAqd2034N06LbHmdb4pmCMeTkx0g==}
-    cpu: [arm]
-    os: [linux]
-
-  '@oxc-node/core-linux-arm64-gnu@1.0.3':
-    resolution: {integrity: sha512-7RPvjAD5LBmioiZtZDlYiFT+HUpeMKqiGt++ktmteSom5615yn9AFgs2KSvARW0uPaHF0onZQUt/kJEEPQ8Yhg==}
-    cpu: [arm64]
-    os: [linux]
-    libc: [glibc]
-
-  '@oxc-node/core-linux-arm64-musl@1.0.3':
-    resolution: {integrity: sha512-cMInsmw/YuNkDXvi03MLF5WXI8LKmMmUgkexGHQeIGZPGpr6YFx3PF9MvUO1lgVGmkUUTDH6683yVLgS3vfUFw==}
-    cpu: [arm64]
-    os: [linux]
-    libc: [musl]
-
-  '@oxc-node/core-linux-ppc64-gnu@1.0.3':
-    resolution: {integrity: sha512-s7o6uQ/MPhD26nerGYGuUN4cCCtJGVgLwh0abJwgJurUNxGMzEV7+4SyyEFpDvKKYdOmfO6Glm3R8BVXiywgIw==}
-    cpu: [ppc64]
-    os: [linux]
-    libc: [glibc]
-
-  '@oxc-node/core-linux-s390x-gnu@1.0.3':
-    resolution: {integrity: sha512-GHiGFJ0n59uzPbgrOYkRYUxbhzqtHSEewWBjEoXac1qfGIs6eJNunzn77Ub0+2/wOPWriNeFy0f+8aP4XZFK/Q==}
-    cpu: [s390x]
-    os: [linux]
-    libc: [glibc]
-
-  '@oxc-node/core-linux-x64-gnu@1.0.3':
-    resolution: {integrity: sha512-1cV6b9qmYz27yFbBl5cpEwrZXu4JSnxyE6rkvAEB1ehaiszsG38vme8X+TeW8S7gyeUU6ZuvzSGngWHhH+JEig==}
-    cpu: [x64]
-    os: [linux]
-    libc: [glibc]
-
-  '@oxc-node/core-linux-x64-musl@1.0.3':
-    resolution: {integrity: sha512-Z35qh80t2Mrnl5SmH+upZfDZo+keeLep4boQUYWTWJfwDSY6FGct6qO3CN36Vmq8wVpAeOlEpv8S9owNfvGzRg==}
-    cpu: [x64]
-    os: [linux]
-    libc: [musl]
-
-  '@oxc-node/core-openharmony-arm64@1.0.3':
-    resolution: {integrity: sha512-IdowCHUI7JtmoceOaLoXosZV7y6e6b10nVMyQqRuePyS1+X1HUDyHDhVrrhM6MBhU0rLo0T1iwYh3zGP++aGpA==}
-    cpu: [arm64]
-    os: [openharmony]
-
-  '@oxc-node/core-wasm32-wasi@1.0.3':
-    resolution: {integrity: sha512-oySz2DAsCp56i+I2aTHyw4TIYDqXQTttt0bjPqBrw8YHO4HK+IuGysLFbSN8dHI1WNyDjfDYvRKjMuEW9YM1Gg==}
-    engines: {node: ^20.19.0 || ^22.13.0 || >=23.5.0}
-    cpu: [wasm32]
-
-  '@oxc-node/core-win32-arm64-msvc@1.0.3':
-    resolution: {integrity: sha512-MyUiYZ4QNJP/LInjuHg3Zn1+MHJ59eRATjEZLMol+zFcv1knutDqY+xx+8hfihJ7HAHL+vJeVSuK82ZJLhNkEw==}
-    cpu: [arm64]
-    os: [win32]
-
-  '@oxc-node/core-win32-ia32-msvc@1.0.3':
-    resolution: {integrity: sha512-HrtPHDMdXG69Vl4bpmj339zKf8DK4AnDmu93szzibf8G3CZT6tL+ysfvQ4xLLqG5wHZcGpxAznFIglYmAUZNCw==}
-    cpu: [ia32]
-    os: [win32]
-
-  '@oxc-node/core-win32-x64-msvc@1.0.3':
-    resolution: {integrity: sha512-h/7QERcggp/nFM7DaVJcTiEWG6+Dv9AYdK3ChhmaNPznKOYsDAlSNEBGFSV5uvsYOVvzpCkiw59hRrcyHSI9lA==}
-    cpu: [x64]
-    os: [win32]
-
-  '@oxc-node/core@1.0.3':
-    resolution: {integrity: sha512-nCf344Buctq97lqkgutKcbkPxaiQ6PYVm0QkOoqicURpFeunRErySsSSvHLf/+hrLrK5YkIBgumaIaW2WKx+TA==}
 
   '@oxc-parser/binding-android-arm-eabi@0.165.1':
     resolution: {integrity: sha512-LwcEek/OfVwL0OuTMEWqAqDE1rPRXU4JZ8vOADcnoQ1odO501mLNVS//P3yVZt91QBXZUc5zXWBl9Gs5anmICA==}
@@ -9862,13 +9752,6 @@ snapshots:
       '@tybys/wasm-util': 0.10.5
     optional: true
 
-  '@napi-rs/wasm-runtime@1.2.7(@emnapi/core@2.0.0-beta.3)(@emnapi/runtime@2.0.0-beta.3)':
-    dependencies:
-      '@emnapi/core': 2.0.0-beta.3
-      '@emnapi/runtime': 2.0.0-beta.3
-      '@tybys/wasm-util': 0.10.5
-    optional: true
-
   '@napi-rs/wasm-runtime@1.3.0(@emnapi/core@2.0.0-beta.3)(@emnapi/runtime@2.0.0-beta.3)':
     dependencies:
       '@emnapi/core': 2.0.0-beta.3
@@ -10209,83 +10092,6 @@ snapshots:
       '@opentelemetry/semantic-conventions': 1.45.0
 
   '@opentelemetry/semantic-conventions@1.45.0': {}
-
-  '@oxc-node/core-android-arm-eabi@1.0.3':
-    optional: true
-
-  '@oxc-node/core-android-arm64@1.0.3':
-    optional: true
-
-  '@oxc-node/core-darwin-arm64@1.0.3':
-    optional: true
-
-  '@oxc-node/core-darwin-x64@1.0.3':
-    optional: true
-
-  '@oxc-node/core-freebsd-x64@1.0.3':
-    optional: true
-
-  '@oxc-node/core-linux-arm-gnueabihf@1.0.3':
-    optional: true
-
-  '@oxc-node/core-linux-arm64-gnu@1.0.3':
-    optional: true
-
-  '@oxc-node/core-linux-arm64-musl@1.0.3':
-    optional: true
-
-  '@oxc-node/core-linux-ppc64-gnu@1.0.3':
-    optional: true
-
-  '@oxc-node/core-linux-s390x-gnu@1.0.3':
-    optional: true
-
-  '@oxc-node/core-linux-x64-gnu@1.0.3':
-    optional: true
-
-  '@oxc-node/core-linux-x64-musl@1.0.3':
-    optional: true
-
-  '@oxc-node/core-openharmony-arm64@1.0.3':
-    optional: true
-
-  '@oxc-node/core-wasm32-wasi@1.0.3':
-    dependencies:
-      '@emnapi/core': 2.0.0-beta.3
-      '@emnapi/runtime': 2.0.0-beta.3
-      '@napi-rs/wasm-runtime': 1.2.7(@emnapi/core@2.0.0-beta.3)(@emnapi/runtime@2.0.0-beta.3)
-    optional: true
-
-  '@oxc-node/core-win32-arm64-msvc@1.0.3':
-    optional: true
-
-  '@oxc-node/core-win32-ia32-msvc@1.0.3':
-    optional: true
-
-  '@oxc-node/core-win32-x64-msvc@1.0.3':
-    optional: true
-
-  '@oxc-node/core@1.0.3':
-    dependencies:
-      pirates: 4.0.7
-    optionalDependencies:
-      '@oxc-node/core-android-arm-eabi': 1.0.3
-      '@oxc-node/core-android-arm64': 1.0.3
-      '@oxc-node/core-darwin-arm64': 1.0.3
-      '@oxc-node/core-darwin-x64': 1.0.3
-      '@oxc-node/core-freebsd-x64': 1.0.3
-      '@oxc-node/core-linux-arm-gnueabihf': 1.0.3
-      '@oxc-node/core-linux-arm64-gnu': 1.0.3
-      '@oxc-node/core-linux-arm64-musl': 1.0.3
-      '@oxc-node/core-linux-ppc64-gnu': 1.0.3
-      '@oxc-node/core-linux-s390x-gnu': 1.0.3
-      '@oxc-node/core-linux-x64-gnu': 1.0.3
-      '@oxc-node/core-linux-x64-musl': 1.0.3
-      '@oxc-node/core-openharmony-arm64': 1.0.3
-      '@oxc-node/core-wasm32-wasi': 1.0.3
-      '@oxc-node/core-win32-arm64-msvc': 1.0.3
-      '@oxc-node/core-win32-ia32-msvc': 1.0.3
-      '@oxc-node/core-win32-x64-msvc': 1.0.3
 
   '@oxc-parser/binding-android-arm-eabi@0.165.1':
     optional: true

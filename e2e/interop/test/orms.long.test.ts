@@ -671,8 +671,7 @@ describe.skipIf(noPostgres)("inner transactions on PostgreSQL", () => {
         (error) => `${error.message}${error.stdout}`,
       );
     expect(await execute(join(ROOT, "node_modules/.bin/tsc"), "-p", directory)).toBe("");
-    const loader = ["--import", "@oxc-node/core/register"];
-    const output = await execute(process.execPath, ...loader, join(directory, "main.ts"));
+    const output = await execute(process.execPath, join(directory, "main.ts"));
     expect(output).toBe("committed\n".repeat(6));
     expect(await ids()).toHaveLength(7);
   });

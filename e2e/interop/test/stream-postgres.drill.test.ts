@@ -136,7 +136,7 @@ function isRunning(pid: number): boolean {
 
 function startProgram(name: Program, url: string) {
   const env = { ...process.env, DATABASE_URL: url };
-  const args = ["-C", CONDITION, "--import", "@oxc-node/core/register", join(directory, name)];
+  const args = ["-C", CONDITION, join(directory, name)];
   const child = spawn(process.execPath, args, { cwd: ROOT, env });
   let output = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (more) => (output += more));

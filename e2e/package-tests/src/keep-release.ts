@@ -1,5 +1,5 @@
 /**
- * `node --conditions=@quorate/source --import @oxc-node/core/register e2e/package-tests/src/keep-release.ts
+ * `node --conditions=@quorate/source e2e/package-tests/src/keep-release.ts
  * CHECKOUT DIRECTORY`: records the release in CHECKOUT in DIRECTORY: the examples of its READMEs,
  * the flags of its commands, and the routes of its gateway.
  */

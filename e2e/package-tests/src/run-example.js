@@ -1,9 +1,8 @@
 /** `node e2e/package-tests/src/run-example.js FILE.md N`: runs the file's Nth example, after `pnpm build`. */
 import { readFileSync } from "node:fs";
+import { examplesIn } from "./code-blocks.ts";
+import { runExample } from "./run-example.ts";
 
-await import("@oxc-node/core/register");
-const { examplesIn } = await import("./code-blocks.ts");
-const { runExample } = await import("./run-example.ts");
 const [file, number = "1"] = process.argv.slice(2);
 const example = examplesIn(readFileSync(file, "utf8"))[Number(number) - 1];
 if (example === undefined) throw new Error(`${file} has no example ${number}`);

@@ -56,7 +56,6 @@ async function createMachines() {
       SECRET,
       RELEASE: release,
       QUORATE_TOKEN: ADMIN.token,
-      NODE_OPTIONS: "--import @oxc-node/core/register",
     };
     const config = ["--config", join(root, `${at}/cluster.toml`)];
     let output = "";

@@ -8,12 +8,11 @@ import { adminHeaders } from "@quorate/test-kit/operator";
 import { expect, it, onTestFinished } from "vitest";
 
 const PROGRAM = fileURLToPath(new URL("hotel-program.ts", import.meta.url));
-const LOADER = ["--import", "@oxc-node/core/register"];
 const POLL = { timeout: 60_000, interval: 100 };
 
 /** Runs `up` until the test ends, and resolves when the cluster is ready. */
 async function up(directory: string, nodeFlags: readonly string[]) {
-  const args = [...LOADER, ...nodeFlags, PROGRAM, "up", "--data", directory, "--port", "0"];
+  const args = [...nodeFlags, PROGRAM, "up", "--data", directory, "--port", "0"];
   const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
   const closed = once(child, "close");
   const stop = async () => {

@@ -23,7 +23,7 @@ async function openShop(env: Readonly<Record<string, string>> = {}) {
   await deploy("v1");
   const running = new Map<ChildProcess, Promise<unknown>>();
   let log = "";
-  const nodeFlags = ["--import", "@oxc-node/core/register"];
+  const nodeFlags: string[] = [];
   const stop = async () => {
     for (const [child, closed] of [...running].toReversed()) {
       child.kill("SIGTERM");
@@ -219,8 +219,7 @@ describe("stopTimeoutMs", () => {
     const shop = await openShop({ HAS_SLOW_STOPS: "1" });
     const file = join(shop.directory, "env");
     await writeFile(file, "A=1");
-    // The loader of the other tests cannot load the module that reports imports.
-    shop.nodeFlags.splice(0, Infinity, `--env-file=${file}`);
+    shop.nodeFlags.push(`--env-file=${file}`);
     await shop.up("--watch");
     await writeFile(file, "A=22");
     await expect.poll(shop.log, SOON).toContain("reloaded");

@@ -176,12 +176,7 @@ export class Inn {
   #spawn(...args: readonly string[]): Child {
     const child = spawn(
       process.execPath,
-      [
-        "--import",
-        "@oxc-node/core/register",
-        fileURLToPath(new URL(this.program, import.meta.url)),
-        ...args,
-      ],
+      [fileURLToPath(new URL(this.program, import.meta.url)), ...args],
       {
         stdio: ["ignore", "pipe", "pipe"],
         env: { ...process.env, STORES: this.stores, FORM: this.form, QUORATE_TOKEN: ADMIN.token },

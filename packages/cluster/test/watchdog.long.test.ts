@@ -8,7 +8,7 @@ const IN_CONTAINER = ["unshare", "--pid", "--fork", "--kill-child"];
 const hasNamespaces = spawnSync("unshare", [...IN_CONTAINER.slice(1), "true"]).status === 0;
 
 async function run(how: string, prefix: readonly string[] = []) {
-  const [command, ...args] = [...prefix, process.execPath, "--import", "@oxc-node/core/register"];
+  const [command, ...args] = [...prefix, process.execPath];
   const child = spawn(command, [...args, PROGRAM, how], {
     timeout: 50_000,
     killSignal: "SIGKILL",

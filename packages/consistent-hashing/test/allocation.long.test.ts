@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 
 describe("allocation", () => {
   it("jump hashing retains under 200 bytes per node at its limit, also when restored", async () => {
-    const source = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
+    const source = ["--conditions=@quorate/source"];
     const ran = await promisify(execFile)(
       process.execPath,
       ["--expose-gc", ...source, "test/heap-of-nodes.ts"],
@@ -20,7 +20,7 @@ describe("allocation", () => {
     const flags = ["--min-semi-space-size=128", "--max-semi-space-size=128"];
     // On a busy machine, a background compiler may finish only after the measurement.
     flags.push("--no-concurrent-recompilation");
-    const source = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register", script];
+    const source = ["--conditions=@quorate/source", script];
     const ran = await promisify(execFile)(process.execPath, [...flags, ...source], {
       cwd: fileURLToPath(new URL("..", import.meta.url)),
       timeout: 120_000,

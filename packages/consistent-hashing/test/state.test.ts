@@ -39,7 +39,7 @@ describe("two processes", () => {
   it("place every key identically when they add nodes in different orders", async () => {
     const nodes = names(30);
     const script = fileURLToPath(new URL("golden/other-process.ts", import.meta.url));
-    const flags = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register", script];
+    const flags = ["--conditions=@quorate/source", script];
     const ran = await promisify(execFile)(process.execPath, [...flags, ...nodes.toReversed()], {
       cwd: fileURLToPath(new URL("..", import.meta.url)),
       timeout: 120_000,

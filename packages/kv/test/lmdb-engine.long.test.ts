@@ -12,12 +12,7 @@ import { arbitraryCommand } from "./arbitrary-command.ts";
 import { put, query, run } from "./machine.ts";
 
 const all = { kind: "range", key: "\0", rangeEnd: "\0" } as const;
-const NODE_FLAGS = [
-  "--conditions=@quorate/source",
-  "--import",
-  "@oxc-node/core/register",
-  "--input-type=module",
-];
+const NODE_FLAGS = ["--conditions=@quorate/source", "--input-type=module"];
 const IMPORTS = `
   import { KvStateMachine, encodeCommand } from ${JSON.stringify(join(import.meta.dirname, "../src/index.ts"))};
   import { LmdbEngine } from ${JSON.stringify(join(import.meta.dirname, "../src/lmdb/index.ts"))};

@@ -16,7 +16,7 @@ describe("allocation", () => {
     const flags = ["--min-semi-space-size=128", "--max-semi-space-size=128"];
     // What a background compiler inlines depends on when it runs.
     flags.push("--no-concurrent-recompilation");
-    const source = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register", script];
+    const source = ["--conditions=@quorate/source", script];
     const ran = await promisify(execFile)(process.execPath, [...flags, ...source], {
       cwd: fileURLToPath(new URL("..", import.meta.url)),
       timeout: 120_000,

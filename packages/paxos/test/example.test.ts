@@ -7,7 +7,7 @@ const EXAMPLE = join(import.meta.dirname, "../examples/five-nodes-over-tcp.ts");
 
 describe("the example of five nodes over TCP", () => {
   it("chooses one value while two nodes are down, and prints the messages", async () => {
-    const args = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register", EXAMPLE];
+    const args = ["--conditions=@quorate/source", EXAMPLE];
     const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 120_000 });
     const lines = stdout.trimEnd().split("\n");
     expect(lines[0]).toBe("sequenceDiagram");

@@ -21,7 +21,7 @@ const CALLERS = 500;
 const WRITE_INTERVAL_MS = 50;
 const PATIENT = { timeoutMs: 120_000 };
 const PROGRAM = new URL("register-process.ts", import.meta.url);
-const FROM_SOURCES = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
+const FROM_SOURCES = ["--conditions=@quorate/source"];
 
 type AddPeer = (peer: string, address: TcpAddress) => void;
 

@@ -12,7 +12,7 @@ const CALLERS = 256;
  */
 const [directory, consensus, count] = process.argv.slice(2) as [string, "raft" | "paxos", string];
 
-// Nodes inherit these flags. Without the TypeScript loader they run the built packages, as users do.
+// Nodes inherit these flags. Without the condition for sources, they run the built packages, as users do.
 process.execArgv = [];
 
 const parts = { services: 1, dispatchers: 0, live: false, port: 0 };

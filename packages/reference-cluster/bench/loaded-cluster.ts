@@ -37,7 +37,7 @@ const POLL_MS = 25;
  */
 const [directory, consensus, count] = process.argv.slice(2) as [string, "raft" | "paxos", string];
 
-// Nodes inherit these flags. Without the TypeScript loader they run the built packages, as users do.
+// Nodes inherit these flags. Without the condition for sources, they run the built packages, as users do.
 process.execArgv = [];
 
 const cluster = await startCluster({ directory, consensus, port: 0 });

@@ -57,7 +57,7 @@ export async function vendorQuorate(
   try {
     for (const [name, each] of packages) await stage(each, join(staging, stemOf(name)));
     if (existsSync(join(root, COMPLETE_COPY))) {
-      const args = ["--import=@oxc-node/core/register", COMPLETE_COPY, join(staging, "quorate")];
+      const args = [COMPLETE_COPY, join(staging, "quorate")];
       await promisify(execFile)(process.execPath, args, { cwd: root });
     }
     await npmPack([...packages.keys()].map(stemOf), staging);

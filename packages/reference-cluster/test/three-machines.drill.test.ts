@@ -107,7 +107,6 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
     const env = {
       QUORATE_TOKEN: admin.token,
       NODE_EXTRA_CA_CERTS: join(directoryOf(4), "certificates/authority.crt"),
-      NODE_OPTIONS: "--import @oxc-node/core/register",
     };
     const url = `https://${hosts.get(4)!.address}:8443`;
     const caller = hosts

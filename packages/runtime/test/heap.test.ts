@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
 
-const FROM_SOURCE = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
+const FROM_SOURCE = ["--conditions=@quorate/source"];
 
 /** Returns the flags that a process with this many live objects has passed to V8, in order. */
 async function flagsSet(objects, ...flags) {

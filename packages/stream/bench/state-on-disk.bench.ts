@@ -78,12 +78,7 @@ export default defineBench(async (options) => {
 });
 
 function measureInChildProcess(mode: Mode, keys: number): Measurements {
-  const loader = [
-    "--expose-gc",
-    "--conditions=@quorate/source",
-    "--import",
-    "@oxc-node/core/register",
-  ];
+  const loader = ["--expose-gc", "--conditions=@quorate/source"];
   const { stdout, status } = spawnSync(
     process.execPath,
     [...loader, fileURLToPath(import.meta.url), mode, String(keys)],

@@ -26,7 +26,6 @@ const KILLS = [
   ...[0, 1, 2, 0, 1, 2].map((index) => ({ victim: "server", index })),
 ];
 const TELLER = join(import.meta.dirname, "bank-teller.ts");
-const LOADER = ["--import", "@oxc-node/core/register"];
 const CREATE_TABLES = [
   "create table accounts (id int primary key, cents bigint, held bigint)",
   "create table postings (id serial primary key, transfer varchar(40), account int, cents int)",
@@ -94,7 +93,7 @@ describe.skipIf(noPostgres ?? noMariadb)("a bank on three servers", { timeout: 3
 
   function startTeller(index: number): void {
     const args = [`t${++tellersStarted}`, CONCURRENT_TRANSFERS / TELLERS.length, ...ports()];
-    const teller = spawn(process.execPath, [...LOADER, TELLER, ...args.map(String)], {
+    const teller = spawn(process.execPath, [TELLER, ...args.map(String)], {
       stdio: ["ignore", "pipe", "inherit"],
     });
     createInterface({ input: teller.stdout }).on("line", (line) => {

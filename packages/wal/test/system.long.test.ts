@@ -138,12 +138,7 @@ describe("a directory has one writer", () => {
 async function appendUntilKilled(directory: string, atLeast: number): Promise<number> {
   const child = spawn(
     process.execPath,
-    [
-      "--import",
-      "@oxc-node/core/register",
-      join(import.meta.dirname, "append-forever.ts"),
-      directory,
-    ],
+    [join(import.meta.dirname, "append-forever.ts"), directory],
     { stdio: ["ignore", "pipe", "inherit"] },
   );
   const ended = once(child, "exit");

@@ -8,7 +8,6 @@ import type { Row } from "./measured.ts";
 import { MISSING_PEER_PREFIX } from "./missing-peer.ts";
 
 const PROGRAM = new URL("smoke-process.ts", import.meta.url);
-const LOADER = import.meta.resolve("@oxc-node/core/register");
 /** Java peers run too briefly for the optimizing compiler to pay for its CPU time. */
 const FAST_JVM_START = "-XX:TieredStopAtLevel=1";
 
@@ -49,7 +48,7 @@ export async function smokeFile(file: string, options: SmokeOptions): Promise<Fi
     const logPath = join(directory, "output.log");
     const log = openSync(logPath, "a");
     const child = fork(PROGRAM, [options.root, file], {
-      execArgv: ["--conditions=@quorate/source", "--import", LOADER],
+      execArgv: ["--conditions=@quorate/source"],
       env: { JAVA_TOOL_OPTIONS: FAST_JVM_START, ...process.env, TMPDIR: directory },
       stdio: ["ignore", log, log, "ipc"],
       // JSON would turn NaN and Infinity into null.

@@ -38,9 +38,8 @@ function check(file: string, deadlineMs = 60_000, signal = new AbortController()
 }
 
 function runCommand(args: string[], noSkips = ""): Promise<{ code: unknown; stdout: string }> {
-  const loader = import.meta.resolve("@oxc-node/core/register");
   const main = join(import.meta.dirname, "../src/main.ts");
-  const nodeArguments = ["--conditions=@quorate/source", "--import", loader, main, ...args];
+  const nodeArguments = ["--conditions=@quorate/source", main, ...args];
   const env = { ...process.env, QUORATE_NO_SKIPS: noSkips };
   return new Promise((resolve) => {
     execFile(process.execPath, nodeArguments, { cwd: root, env }, (error, stdout) =>

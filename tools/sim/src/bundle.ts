@@ -12,7 +12,7 @@ const REQUIRE =
 
 /**
  * Bundles the lines of a main module with the sources that they import, and passes the temporary
- * file to `use`. The bundle starts without a TypeScript loader.
+ * file to `use`. The bundle starts faster than the sources.
  *
  * @throws {Error} A module cannot be loaded, or the mutant no longer matches the source.
  */

@@ -25,8 +25,7 @@ describe.concurrent("the README examples of earlier releases run unchanged", () 
       try {
         await writeFile(join(cwd, name), await withOwnPorts(await readFile(path, "utf8")));
         const options = { cwd, timeoutMs: TIMEOUT_MS, env: await ownPort() };
-        const loader = path.endsWith(".ts") ? ["--import", "@oxc-node/core/register"] : [];
-        const ran = await run(process.execPath, [...loader, name], options);
+        const ran = await run(process.execPath, [name], options);
         expect(ran.exitCode, ran.report).toBe(0);
       } finally {
         await rm(cwd, { recursive: true });

@@ -2,7 +2,7 @@
  * Adds missing entries to golden.json. It never changes an existing entry, because stored states
  * and keys placed by earlier versions depend on them. Run it with:
  *
- *   node --conditions=@quorate/source --import @oxc-node/core/register packages/consistent-hashing/test/golden/write.ts
+ *   node --conditions=@quorate/source packages/consistent-hashing/test/golden/write.ts
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { answers, digest, goldenSets } from "./sets.ts";

@@ -17,14 +17,10 @@ export const QUORATE: ServerKind = {
   hasExample: false,
   open: openStore,
   start: () =>
-    startServer("locks", (directory, port) => {
-      const loader = ["--import", "@oxc-node/core/register"];
-      return {
-        command: [process.execPath, ...loader, PROGRAM, String(port), join(directory, "data")],
-        ready: { answers: () => isReady(port) },
-        cwd: process.cwd(), // Node.js resolves the TypeScript loader from here.
-      };
-    }),
+    startServer("locks", (directory, port) => ({
+      command: [process.execPath, PROGRAM, String(port), join(directory, "data")],
+      ready: { answers: () => isReady(port) },
+    })),
 };
 
 interface Connected {

@@ -88,11 +88,10 @@ describe("AWS's credential provider", () => {
     const module = JSON.stringify(new URL("../../src/archive/s3-objects.ts", import.meta.url));
     const options = JSON.stringify({ bucket: "b", region: "r", endpoint: server.endpoint });
     const program = `const { s3Objects } = await import(${module}); await s3Objects(${options}).list();`;
-    const loader = ["--import", "@oxc-node/core/register"];
     const env = { HOME: directory, AWS_EC2_METADATA_DISABLED: "true", ...variables };
     const file = join(directory, "list.mjs");
     writeFileSync(file, program);
-    await promisify(execFile)(process.execPath, [...loader, file], { env });
+    await promisify(execFile)(process.execPath, [file], { env });
     return server.seen[0]?.headers.authorization;
   }
 

@@ -12,7 +12,7 @@ export interface Child {
 /** Forks a script, given relative to this directory or as a URL, and waits for its port. */
 export async function startChild(script: string, args: readonly string[] = []): Promise<Child> {
   const child: ChildProcess = fork(fileURLToPath(new URL(script, import.meta.url)), [...args], {
-    execArgv: ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"],
+    execArgv: ["--conditions=@quorate/source"],
   });
   const [port] = (await once(child, "message")) as [number];
   const stop = async (): Promise<void> => {

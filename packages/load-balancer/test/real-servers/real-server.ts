@@ -18,7 +18,7 @@ export class RealServer {
   /** Starts the server. A restart reuses the port. */
   async start(): Promise<void> {
     this.#child = fork(SCRIPT, [String(this.port), this.#file], {
-      execArgv: ["--import", "@oxc-node/core/register"],
+      execArgv: [],
     });
     const [port] = (await once(this.#child, "message")) as [number];
     this.port = port;

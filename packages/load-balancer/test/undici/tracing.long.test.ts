@@ -52,8 +52,7 @@ it("a retry sends the same headers, even if they were given as an iterator", asy
 
 it("with OpenTelemetry, each attempt has its own span and one traceparent of its caller's trace", async () => {
   const script = fileURLToPath(new URL("traced-client.ts", import.meta.url));
-  const flags = ["--import", "@oxc-node/core/register"];
-  const { stdout } = await promisify(execFile)(process.execPath, [...flags, script]);
+  const { stdout } = await promisify(execFile)(process.execPath, [script]);
   const results = JSON.parse(stdout) as Record<
     string,
     { path: string; traces: string[]; traceparent: string }[]

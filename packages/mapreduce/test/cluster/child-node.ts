@@ -4,8 +4,6 @@ import { join } from "node:path";
 import type { TcpAddress } from "@quorate/transport/tcp";
 import type { JobReport } from "../../src/cluster/index.ts";
 
-const RUN = ["--import", "@oxc-node/core/register"];
-
 /** A message from `worker-process.ts` or `master-process.ts`. */
 export interface FromChild {
   readonly address?: TcpAddress;
@@ -36,7 +34,7 @@ export class ChildNode {
     onStep: (step: string, node: ChildNode) => Promise<void>,
   ) {
     this.name = name;
-    const child = fork(join(import.meta.dirname, program), [name, ...args], { execArgv: RUN });
+    const child = fork(join(import.meta.dirname, program), [name, ...args], { execArgv: [] });
     this.#child = child;
     const told = <K extends keyof FromChild>(key: K): Promise<NonNullable<FromChild[K]>> =>
       new Promise((resolve, reject) => {

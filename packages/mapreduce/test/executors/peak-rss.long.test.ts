@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, it } from "vitest";
 
-const RUN = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
+const RUN = ["--conditions=@quorate/source"];
 const MODULE = pathToFileURL(join(import.meta.dirname, "../../src/executors/peak-rss.ts")).href;
 
 it("excludes the parent process's memory", () => {

@@ -9,12 +9,11 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 const run = promisify(execFile);
 const here = dirname(fileURLToPath(import.meta.url));
 const packageDirectory = join(here, "..", "..");
-const flags = "--import @oxc-node/core/register";
 const TIME_MS = 60_000;
 
 /** The command for a program that reads standard input twice and prints the outcome. */
 const program = (where: "thread" | "process"): string =>
-  `"${process.execPath}" ${flags} "${join(here, "read-standard-input.ts")}" ${where}`;
+  `"${process.execPath}" "${join(here, "read-standard-input.ts")}" ${where}`;
 
 let directory: string;
 beforeEach(() => {

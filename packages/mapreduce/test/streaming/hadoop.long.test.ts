@@ -179,7 +179,7 @@ describe.skipIf(hadoop.missing !== "")(`on real Hadoop${hadoop.missing}`, () => 
     "the hadoop command samples ranges, packages sortRecords and runs it",
     async () => {
       const output = join(directory, "sorted");
-      const cli = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
+      const cli = ["--conditions=@quorate/source"];
       cli.push("bin/quorate-mapreduce.js", "hadoop", CATALOG, "--run", "-p", "2", "-o", output);
       cli.push("-i", data("text"), "--bundle", join(directory, "sort.mjs"), "--jar", "unused");
       cli.push("--hadoop", program(), "--node", process.execPath);

@@ -45,7 +45,7 @@ describe.skipIf(yarn.missing !== "")(
 
     async function onYarn(job: string, inputs: readonly string[], ...flags: readonly string[]) {
       const cli = ["env", `test_job=${job}`, process.execPath, "--conditions=@quorate/source"];
-      cli.push("--import", "@oxc-node/core/register", "bin/quorate-mapreduce.js", "hadoop");
+      cli.push("bin/quorate-mapreduce.js", "hadoop");
       cli.push(CATALOG, "--run", "--hadoop", cluster.hadoop, "--jar", "unused");
       cli.push("--node", process.execPath, "--bundle", join(directory, `${job}.mjs`));
       cli.push("-D", `test.job=${job}`, "-o", `/${job}`, "-p", "2", ...flags, "-i", ...inputs);

@@ -23,7 +23,7 @@ afterAll(() => broker.stop());
 
 function start(directory: string | undefined): ChildProcess {
   const program = join(import.meta.dirname, "busy-program.ts");
-  const args = ["--import", "@oxc-node/core/register", program, broker.address, directory ?? ""];
+  const args = [program, broker.address, directory ?? ""];
   const child = spawn(process.execPath, args, { stdio: "inherit" });
   onTestFinished(() => void child.kill("SIGKILL"));
   return child;

@@ -103,7 +103,7 @@ describe.skipIf(noKafka)(`state that is larger than a message of Apache Kafka${n
     for (const [round, states] of rounds.entries()) {
       const program = join(import.meta.dirname, "shapes-program.ts");
       const args = [program, broker.address, "killed", round === 2 ? "" : app.directory];
-      const child = spawn(process.execPath, ["--import", "@oxc-node/core/register", ...args], {
+      const child = spawn(process.execPath, [...args], {
         stdio: "inherit",
       });
       onTestFinished(() => void child.kill("SIGKILL"));

@@ -152,9 +152,8 @@ class Machine {
   #check: () => void = () => {};
 
   constructor(broker: string, commitEveryMs: number, directory = "") {
-    const loader = ["--import", "@oxc-node/core/register"];
     const program = join(import.meta.dirname, "word-program.ts");
-    const args = [...loader, program, broker, "words", String(commitEveryMs), directory];
+    const args = [program, broker, "words", String(commitEveryMs), directory];
     this.#process = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
     this.#process.stdout?.on("data", (chunk: Buffer) => this.#take(String(chunk)));
     this.#process.stderr?.on("data", (chunk: Buffer) => this.#take(String(chunk)));

@@ -24,8 +24,7 @@ describe("a process with state on disk", () => {
   const start = (parallelism: number): ChildProcess => {
     const argument = JSON.stringify({ directory, records: RECORDS, keys: KEYS, parallelism });
     const program = join(import.meta.dirname, "programs/run-totals.ts");
-    const loader = ["--import", "@oxc-node/core/register"];
-    const child = spawn(process.execPath, [...loader, program, argument], {
+    const child = spawn(process.execPath, [program, argument], {
       stdio: ["ignore", "pipe", "inherit"],
       timeout: 120_000,
       killSignal: "SIGKILL",

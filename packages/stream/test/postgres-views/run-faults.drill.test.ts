@@ -59,7 +59,7 @@ describe.skipIf(missing !== "")(`postgresViews under pgbench${missing}`, () => {
     await primary.sql(SCHEMA);
     primary.startLoad();
     const { port } = await startRelay(() => primary.port);
-    const loader = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
+    const loader = ["--conditions=@quorate/source"];
     const deploy = (factor: number) =>
       launch(process.execPath, [
         ...loader,

@@ -76,8 +76,7 @@ describe("a checkpoint directory", () => {
 
   it("is released when its process is killed", async () => {
     const program = fileURLToPath(new URL("./programs/counting-for-ever.ts", import.meta.url));
-    const flags = ["--import", "@oxc-node/core/register"];
-    const child = spawn(process.execPath, [...flags, program, dir], {
+    const child = spawn(process.execPath, [program, dir], {
       stdio: ["ignore", "pipe", "inherit"],
     });
     await once(child.stdout, "data");

@@ -276,7 +276,7 @@ describe("stream sinks", () => {
   });
 
   it("a closed pipe fails the sink with its EPIPE, and does not crash the process", async () => {
-    const source = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
+    const source = ["--conditions=@quorate/source"];
     const program = join(import.meta.dirname, "endless-program.ts");
     const child = spawn(process.execPath, [...source, program]);
     await once(child.stdout, "data");
