@@ -1,5 +1,5 @@
 /**
- * The commit of release 0.2.0. Its processes work beside today's, and the programs of its manual
+ * The commit of release 0.3.0. Its processes work beside today's, and the programs of its manual
  * keep working. Tests read it from the history: in a shallow clone, run `git fetch --unshallow`.
  */
-export const PREVIOUS_RELEASE = "1b2d04f5";
+export const PREVIOUS_RELEASE = "563b568a";
