@@ -192,7 +192,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
   }
 
   explain(): readonly string[] {
-    const { fleet, avoidance, usesDraining, panic } = this.#core;
+    const { fleet, avoidance, usesZeroWeight, panic } = this.#core;
     return explain({
       nowMs: this.clock.now(),
       policy: this.#options.policy.kind,
@@ -201,7 +201,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
       isFailing: (id) => this.#core.isFailing(fleet.slotOf(id)),
       isStandby: (id) => this.#core.isStandby(fleet.slotOf(id)),
       sourceProblems: [this.#sourceProblem, this.#source?.explain?.()],
-      usesDraining,
+      usesZeroWeight,
       panic,
       pending: this.#gate.pending,
       streak: { id: fleet.endpoints[this.#streak.slot]?.id, picks: this.#streak.picks },

@@ -20,7 +20,7 @@ export interface ExplainedState {
   readonly isStandby: (id: string) => boolean;
   /** Problems with the source of snapshots. */
   readonly sourceProblems: readonly (string | undefined)[];
-  readonly usesDraining: boolean;
+  readonly usesZeroWeight: boolean;
   readonly panic: boolean;
   readonly pending: number;
   readonly streak: PickStreak;
@@ -38,7 +38,7 @@ export function explain(state: ExplainedState): readonly string[] {
     ...endpoints.map((status) => explainEndpoint(status, state)),
     endpoints.length === 0 && "the endpoint list is empty",
     ...state.sourceProblems,
-    state.usesDraining && "only endpoints with weight 0 are healthy, so they receive requests",
+    state.usesZeroWeight && "only endpoints with weight 0 are healthy, so they receive requests",
     state.panic && "panic mode: too few endpoints are healthy, so unhealthy ones are also used",
     pending > 0 && `${pending} requests are waiting at the concurrency limit`,
     explainStreak(state),

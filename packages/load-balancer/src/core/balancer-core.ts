@@ -10,11 +10,11 @@ import {
   type CircuitBreakerOptions,
   type CircuitState,
 } from "./circuit-breaker.ts";
-import { FailureStreaks } from "./failure-streaks.ts";
 import { Fleet } from "./fleet.ts";
-import { type LaneOptions, Lanes } from "./lanes.ts";
+import { type LaneMember, type LaneOptions, Lanes } from "./lanes.ts";
 import { isUsable, type Member, effectiveWeight } from "./member.ts";
-import { OutlierDetector, type OutlierOptions } from "./outlier-detector.ts";
+import type { OutlierOptions } from "./outlier-detector.ts";
+import { PassiveHealth } from "./passive-health.ts";
 import { HashingChooser } from "./policies/hashing.ts";
 import type { Chooser, MakePolicy, Policy } from "./policy.ts";
 import { createPolicy, type PolicyOptions } from "./policy-options.ts";
@@ -38,12 +38,6 @@ type Emit = (
 ) => void;
 
 const SLOW_START_STEPS = 50;
-/**
- * A failed retry may be the request's fault, so it is excused: not held against the endpoint. The
- * excuses end after this many without a success, because a standby gets only retries and could
- * otherwise never be found broken.
- */
-const MAX_EXCUSES = 5;
 
 /**
  * The state of a balancer, without clocks, timers or promises. The caller passes the time, in ms of
@@ -51,12 +45,15 @@ const MAX_EXCUSES = 5;
  * O(n).
  *
  * A slot is an endpoint's index in `fleet` and `#members`. A lane is the set of candidates of one
- * priority and zone, and a standby is a lane that gets no first attempts. The outcomes of requests
- * can demote an endpoint in three ways:
+ * priority and zone, and a standby is a lane that gets no first attempts.
  *
- * - `avoidance` withholds it from the policy, except for trials, if it fails more than the others.
- * - `#streaks` marks it as failing, so that its lane may pass traffic to the next one.
- * - `#outliers` ejects it, which makes it unhealthy for a time.
+ * An endpoint is healthy unless active checks (`checked`), the outcomes of its requests
+ * (`PassiveHealth`) or its circuit breaker say otherwise. Users see two other conditions as the
+ * state `draining`, but they differ here:
+ *
+ * - A removed endpoint is no longer in the list. It gets no requests, and its slot is freed when
+ *   the last one in flight ends.
+ * - An endpoint with weight 0 is in the list. It gets requests only if no other one is healthy.
  */
 export class BalancerCore {
   readonly fleet: Fleet = new Fleet();
@@ -68,24 +65,18 @@ export class BalancerCore {
   readonly #lanes: Lanes;
   readonly #members: (Member | undefined)[] = [];
   readonly #retryTarget: RetryTarget;
-  readonly #outliers: OutlierDetector | undefined;
-  readonly #streaks: FailureStreaks | undefined;
+  readonly #health: PassiveHealth;
   /** The time passed to the call in progress. */
   #nowMs: number;
   /** Whether the lanes must be rebuilt before the next pick. */
   #dirty = false;
-  /**
-   * Whether a pick has had an affinity, under a policy that avoids endpoints. `#streaks` then
-   * decides when sessions leave an endpoint, so it is needed even without zones or priorities.
-   */
-  #hasSessions = false;
   #wakeAtMs = Infinity;
   /** The version of `avoidance` that listeners know. */
   #reportedVersion = 0;
   /** Whether the last pick is the trial request of a half-open circuit. Pass it to `finish`. */
   lastWasTrial = false;
   /** Whether endpoints with weight 0 receive requests because no other endpoint is healthy. */
-  usesDraining = false;
+  usesZeroWeight = false;
 
   constructor(options: CoreOptions, random: Random, emit: Emit, nowMs: number) {
     this.#options = options;
@@ -108,28 +99,19 @@ export class BalancerCore {
       options,
     );
     this.#retryTarget = new RetryTarget(this.#lanes, this.fleet, this.#members, this.avoidance);
-    const { outlierDetection = {} } = options;
-    if (outlierDetection !== false) {
-      if (outlierDetection.maxEjectionPercent !== 0) {
-        this.#streaks = new FailureStreaks(
-          outlierDetection,
-          this.avoidance,
-          () => {
-            this.#dirty ||= this.#lanes.hasPreference;
-          },
-          (slot) => this.#lanes.replaceable.has(slot),
-        );
-      }
-      this.#outliers = new OutlierDetector(
-        outlierDetection,
-        {
-          ejected: (slot, _until, reason) => this.#changed(slot, "ejected", this.#nowMs, reason),
-          readmitted: (slot, reason) => this.#recovered(slot, "readmitted", reason),
+    this.#health = new PassiveHealth(
+      options.outlierDetection,
+      this.#lanes,
+      this.avoidance,
+      {
+        ejected: (slot, _until, reason) => this.#changed(slot, "ejected", this.#nowMs, reason),
+        readmitted: (slot, reason) => this.#recovered(slot, "readmitted", reason),
+        streaksChanged: () => {
+          this.#dirty ||= this.#lanes.hasPreference;
         },
-        nowMs,
-        this.avoidance,
-      );
-    }
+      },
+      nowMs,
+    );
     this.#nowMs = nowMs;
   }
 
@@ -138,8 +120,9 @@ export class BalancerCore {
   }
 
   /** Whether an endpoint has lost the preference of its zone or priority. */
-  readonly isFailing = (slot: number): boolean =>
-    this.#lanes.hasPreference && this.#streaks?.isFailing(slot) === true;
+  isFailing(slot: number): boolean {
+    return this.#health.isFailing(slot);
+  }
 
   /** Whether an endpoint's zone or priority gets no first attempts. */
   isStandby(slot: number): boolean {
@@ -156,7 +139,7 @@ export class BalancerCore {
     this.#nowMs = nowMs;
     const ids = new Set(endpoints.map(({ id }) => id));
     for (const [slot, member] of this.#members.entries()) {
-      if (member && !member.draining && !ids.has(member.endpoint.id)) this.#drain(slot, member);
+      if (member && !member.isRemoved && !ids.has(member.endpoint.id)) this.#remove(slot, member);
     }
     const first = this.#members.every((member) => member === undefined);
     for (const endpoint of endpoints) {
@@ -216,48 +199,17 @@ export class BalancerCore {
     this.fleet.end(slot);
     const member = this.#members[slot] as Member;
     this.policy.finished?.(slot, nowMs, latencyMs, result !== "success", startedAtMs);
-    if (member.draining) {
+    if (member.isRemoved) {
       this.#freeIfIdle(slot, member);
       return;
     }
-    // A request that has already failed elsewhere may fail everywhere.
-    const mayBeOwnFault = isRetry === true && result !== "success" && result !== "refused";
-    if (result === "success") member.excuses = 0;
-    const isExcused =
-      mayBeOwnFault && this.avoidance !== undefined && member.excuses++ < MAX_EXCUSES;
-    if (!isExcused) this.avoidance?.finished(slot, nowMs, latencyMs, result, startedAtMs);
-    if ((this.#lanes.hasPreference || this.#hasSessions) && !isRetry)
-      this.#streaks?.finished(slot, nowMs, result, startedAtMs);
-    // An idle standby sees only the retries of a broken route, so by default their failures do not
-    // eject the only standby endpoint. If there are several, an ejection must still move the
-    // retries to another one.
-    const isStandbyRetry =
-      mayBeOwnFault &&
-      this.#lanes.candidateGroups.slice(1).flat().length === 1 &&
-      this.isStandby(slot);
-    const responded = isResponse(result);
     if (member.breaker !== undefined) {
-      const unanswered = result === "cancelled" ? result : "failure";
-      member.breaker.finished(nowMs, responded ? "success" : unanswered, trial);
-      this.#syncCircuit(slot, member, nowMs);
-      // A half-open circuit allows one trial at a time, so the endpoint may be usable again.
-      if (trial) this.#dirty = true;
+      this.#recordInCircuit(slot, member, result, trial);
+      // A listener of the circuit's event may have removed the endpoint.
+      if (member.isRemoved) return;
     }
-    if (result !== "cancelled") {
-      this.#recordAvailability(slot, member, result);
-      if (responded) this.#outliers?.succeeded(slot, startedAtMs);
-      else if (result !== "failure") {
-        const connectMs = result === "refused" ? latencyMs : 0;
-        this.#outliers?.unavailable(slot, nowMs, connectMs, result === "unavailable");
-      } else if (this.#options.outlierDetection || !(isExcused || isStandbyRetry)) {
-        // With an explicit `outlierDetection`, every failure counts, even an excused one.
-        this.#outliers?.failed(slot, nowMs);
-        // A failing endpoint that a standby can replace may be ejected beyond the usual limit.
-        const { replaceable, isLastFailing } = this.#lanes;
-        if (replaceable.has(slot)) this.#outliers?.replace(slot, nowMs, latencyMs, isLastFailing);
-        if (this.#lanes.hasPreference) this.#outliers?.reconsider(this.isFailing, isLastFailing);
-      }
-    }
+    if (result !== "cancelled") this.#recordAvailability(slot, member, result);
+    this.#health.finished(slot, nowMs, latencyMs, result, startedAtMs, isRetry === true);
     this.#reportAvoidance();
   }
 
@@ -265,8 +217,8 @@ export class BalancerCore {
   checked(slot: number, healthy: boolean, nowMs: number, reason: string): void {
     this.#nowMs = nowMs;
     const member = this.#members[slot];
-    if (member === undefined || member.draining) return;
-    if (healthy) this.#outliers?.checkedHealthy(slot);
+    if (member === undefined || member.isRemoved) return;
+    if (healthy) this.#health.checkedHealthy(slot);
     if (member.checkedHealthy === healthy) return;
     member.checkedHealthy = healthy;
     if (healthy) this.#recovered(slot, "healthy", reason);
@@ -276,14 +228,9 @@ export class BalancerCore {
   /** Performs the work that is due. Picks also call this; a timer only makes events punctual. */
   wake(nowMs: number): void {
     this.#nowMs = nowMs;
-    this.#streaks?.expire(nowMs);
-    let next = Infinity;
-    if (this.#outliers !== undefined) {
-      if (nowMs >= this.#outliers.nextTickMs) this.#outliers.tick(nowMs);
-      next = this.#outliers.nextTickMs;
-    }
+    let next = this.#health.wake(nowMs);
     for (const [slot, member] of this.#members.entries()) {
-      if (member === undefined || member.draining) continue;
+      if (member === undefined || member.isRemoved) continue;
       if (member.breaker !== undefined) {
         this.#syncCircuit(slot, member, nowMs);
         if (member.circuit === "open") next = Math.min(next, member.breaker.halfOpenAtMs);
@@ -295,7 +242,7 @@ export class BalancerCore {
 
   stateOf(slot: number): EndpointState {
     const member = this.#members[slot] as Member;
-    if (member.draining) return "draining";
+    if (member.isRemoved) return "draining";
     if (!member.checkedHealthy) return "unhealthy";
     if (this.ejectedUntilMs(slot) >= 0) return "ejected";
     return member.endpoint.weight === 0 ? "draining" : "healthy";
@@ -303,7 +250,7 @@ export class BalancerCore {
 
   /** Returns -1 if the endpoint is not ejected. */
   ejectedUntilMs(slot: number): number {
-    return this.#outliers?.ejectedUntilMs(slot) ?? -1;
+    return this.#health.ejectedUntilMs(slot);
   }
 
   /** Returns `undefined` if circuit breakers are off. */
@@ -327,7 +274,7 @@ export class BalancerCore {
     for (let slot = 0; slot < this.#members.length; slot++) {
       const member = this.#members[slot];
       const reason = avoidance.reasonFor(slot);
-      if (!member || member.draining || member.isAvoided === (reason !== undefined)) continue;
+      if (!member || member.isRemoved || member.isAvoided === (reason !== undefined)) continue;
       member.isAvoided = reason !== undefined;
       const type = member.isAvoided ? "avoided" : "restored";
       this.#emit(
@@ -337,6 +284,14 @@ export class BalancerCore {
         reason ?? "a request succeeded, or a trial is still open after 10 s",
       );
     }
+  }
+
+  #recordInCircuit(slot: number, member: Member, result: Result, trial: boolean): void {
+    const withoutResponse = result === "cancelled" ? result : "failure";
+    member.breaker?.finished(this.#nowMs, isResponse(result) ? "success" : withoutResponse, trial);
+    this.#syncCircuit(slot, member, this.#nowMs);
+    // A half-open circuit allows one trial at a time, so the endpoint may be usable again.
+    if (trial) this.#dirty = true;
   }
 
   #recordAvailability(slot: number, member: Member, result: Result): void {
@@ -362,8 +317,8 @@ export class BalancerCore {
   #affinitySlot(context: PickContext | undefined): number {
     if (context?.affinity === undefined) return -1;
     const slot = this.fleet.slotOf(context.affinity);
-    this.#hasSessions = this.avoidance !== undefined;
-    if (slot < 0 || this.#streaks?.losesSessions(slot)) return -1;
+    this.#health.sessionSeen();
+    if (slot < 0 || this.#health.losesSessions(slot)) return -1;
     const member = this.#members[slot] as Member;
     return member.endpoint.weight !== 0 && this.#isHealthy(slot, member) ? slot : -1;
   }
@@ -373,20 +328,18 @@ export class BalancerCore {
     const { circuitBreaker, slowStart } = this.#options;
     this.#members[slot] = {
       endpoint,
-      draining: false,
+      isRemoved: false,
       checkedHealthy: true,
       // The initial endpoints skip slow start, because no others could take their load.
       servingSinceMs: first && slowStart ? -Infinity : this.#nowMs,
       breaker: circuitBreaker && new CircuitBreaker(circuitBreaker),
       circuit: "closed",
       isAvoided: false,
-      excuses: 0,
       connectionFailed: false,
       unavailableAtMs: -1,
     };
     this.policy.joined?.(slot, this.#nowMs);
-    this.avoidance?.joined(slot);
-    this.#outliers?.joined(slot);
+    this.#health.joined(slot);
     this.#emit("added", endpoint, this.#nowMs, "added to the endpoint list");
   }
 
@@ -398,12 +351,10 @@ export class BalancerCore {
     this.fleet.weight[slot] = weightAsCandidate(endpoint);
   }
 
-  #drain(slot: number, member: Member): void {
-    member.draining = true;
+  #remove(slot: number, member: Member): void {
+    member.isRemoved = true;
     this.fleet.unregister(slot);
-    this.avoidance?.left(slot);
-    this.#outliers?.left(slot);
-    this.#streaks?.left(slot);
+    this.#health.left(slot);
     this.#emit("draining", member.endpoint, this.#nowMs, "removed from the endpoint list");
     this.#freeIfIdle(slot, member);
   }
@@ -458,7 +409,7 @@ export class BalancerCore {
 
   #isHealthy(slot: number, member: Member): boolean {
     return (
-      !member.draining &&
+      !member.isRemoved &&
       member.checkedHealthy &&
       this.ejectedUntilMs(slot) < 0 &&
       isUsable(member, this.#nowMs)
@@ -467,39 +418,39 @@ export class BalancerCore {
 
   #rebuild(): void {
     this.#dirty = false;
-    const members = this.#members.flatMap((member, slot) =>
-      member === undefined || member.draining
-        ? []
-        : [
-            {
-              slot,
-              drains: member.endpoint.weight === 0,
-              weight: weightAsCandidate(member.endpoint),
-              priority: member.endpoint.priority ?? 0,
-              zone: member.endpoint.zone,
-              healthy: this.#isHealthy(slot, member),
-              failing: this.#streaks?.isFailing(slot) === true,
-              usable: isUsable(member, this.#nowMs),
-              reachable: !member.connectionFailed || this.ejectedUntilMs(slot) < 0,
-            },
-          ],
-    );
-    // Here, draining means weight 0. Endpoints that were removed from the list are left out above.
-    const serving = members.filter(({ drains }) => !drains);
-    const draining = members.filter(({ drains }) => drains);
-    this.usesDraining =
-      draining.length > 0 &&
-      !serving.some(({ healthy }) => healthy) &&
-      (serving.length === 0 || draining.some(({ healthy }) => healthy));
-    if (this.usesDraining) this.#lanes.rebuild(draining, serving);
-    else this.#lanes.rebuild(serving, []);
+    const weighted: LaneMember[] = [];
+    const zeroWeight: LaneMember[] = [];
+    for (const [slot, member] of this.#members.entries()) {
+      if (member === undefined || member.isRemoved) continue;
+      const group = member.endpoint.weight === 0 ? zeroWeight : weighted;
+      group.push(this.#laneMemberOf(slot, member));
+    }
+    this.usesZeroWeight =
+      zeroWeight.length > 0 &&
+      !weighted.some(({ healthy }) => healthy) &&
+      (weighted.length === 0 || zeroWeight.some(({ healthy }) => healthy));
+    if (this.usesZeroWeight) this.#lanes.rebuild(zeroWeight, weighted);
+    else this.#lanes.rebuild(weighted, []);
+  }
+
+  #laneMemberOf(slot: number, member: Member): LaneMember {
+    return {
+      slot,
+      weight: weightAsCandidate(member.endpoint),
+      priority: member.endpoint.priority ?? 0,
+      zone: member.endpoint.zone,
+      healthy: this.#isHealthy(slot, member),
+      failing: this.#health.hasFailureStreak(slot),
+      usable: isUsable(member, this.#nowMs),
+      reachable: !member.connectionFailed || this.ejectedUntilMs(slot) < 0,
+    };
   }
 
   #noCandidateError(): LoadBalancerError {
-    const serving = this.#members.filter((member) => member !== undefined && !member.draining);
-    if (serving.length === 0)
+    const listed = this.#members.filter((member) => member !== undefined && !member.isRemoved);
+    if (listed.length === 0)
       return new LoadBalancerError("no-endpoints", "the endpoint list is empty");
-    if (serving.every((member) => !isUsable(member as Member, this.#nowMs))) {
+    if (listed.every((member) => !isUsable(member as Member, this.#nowMs))) {
       return new LoadBalancerError("circuit-open", "the circuits of all endpoints are open");
     }
     return new LoadBalancerError(

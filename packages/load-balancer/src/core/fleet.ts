@@ -17,7 +17,7 @@ export class Fleet {
   readonly #free: number[] = [];
   readonly #byId = new Map<string, number>();
 
-  /** Number of requests in flight, including those on draining endpoints. */
+  /** Number of requests in flight, including those on removed endpoints. */
   totalInFlight = 0;
   totalStreams = 0;
 
@@ -26,7 +26,7 @@ export class Fleet {
     return this.endpoints.length;
   }
 
-  /** Returns -1 if the ID is unknown or its endpoint was removed and is draining. */
+  /** Returns -1 if the ID is unknown or its endpoint was removed. */
   slotOf(id: string): number {
     return this.#byId.get(id) ?? -1;
   }

@@ -5,7 +5,8 @@ import { slowStartFactor, type SlowStartOptions } from "./slow-start.ts";
 /** An endpoint and its health state. */
 export interface Member {
   endpoint: Endpoint;
-  draining: boolean;
+  /** Whether the endpoint has left the list, and only finishes its requests in flight. */
+  isRemoved: boolean;
   checkedHealthy: boolean;
   /** The time at which the endpoint last entered service. Slow start begins then. */
   servingSinceMs: number;
@@ -14,8 +15,6 @@ export interface Member {
   circuit: CircuitState;
   /** Whether the endpoint was last reported to listeners as avoided. */
   isAvoided: boolean;
-  /** The number of failed retries since the last success. */
-  excuses: number;
   /** Whether the last request ended with a refused or reset connection. */
   connectionFailed: boolean;
   /** The time at which the last request ended with such a connection or a 503, otherwise -1. */
