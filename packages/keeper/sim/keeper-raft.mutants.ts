@@ -57,15 +57,15 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a node without a quorum keeps responding",
-      file: `${SRC}/server/connection.ts`,
-      original: "ageMs >= this.#timeoutMs / 3",
-      planted: "ageMs === Infinity",
+      file: `${SRC}/server/liveness.ts`,
+      original: "nowMs - this.#renewedAtMs < this.timeoutMs / 3",
+      planted: "nowMs - this.#renewedAtMs < Infinity",
     },
     {
       bug: "a node without a quorum keeps its clients",
-      file: `${SRC}/server/connection.ts`,
-      original: "nowMs - waitingSinceMs > patienceMs || stalledMs > MAX_PATIENCE_MS",
-      planted: "nowMs - waitingSinceMs > patienceMs * 100",
+      file: `${SRC}/server/liveness.ts`,
+      original: "MIN_WAIT_MS) || unexplainedMs > MAX_WAIT_MS",
+      planted: "MIN_WAIT_MS) * 100",
     },
   ],
 };

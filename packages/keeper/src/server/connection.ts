@@ -15,6 +15,7 @@ import { writeResult } from "../protocol/responses.ts";
 import { formatSession, type KeeperClient } from "./clients.ts";
 import { Frames } from "./frames.ts";
 import type { KeeperServer } from "./keeper-server.ts";
+import { Liveness } from "./liveness.ts";
 import { restoreWatches, serveRead } from "./reads.ts";
 import { textResponse } from "./text-commands.ts";
 import type { Watcher } from "./watches.ts";
@@ -30,6 +31,16 @@ export interface ClientSocket {
   pause(): unknown;
   resume(): unknown;
 }
+
+type State =
+  /** The handshake has not arrived. */
+  | { readonly kind: "new"; readonly acceptedAtMs: number }
+  /** The log entry that opens or resumes the session is being committed. */
+  | { readonly kind: "attaching"; readonly handshake: Handshake; readonly password: string }
+  | { readonly kind: "open" }
+  /** The last request has been read, and awaits its response. */
+  | { readonly kind: "ending" }
+  | { readonly kind: "closed" };
 
 /** A request that waits for its turn. */
 type Pending = { readonly xid: number; readonly bytes: number; readonly readAtMs: number } & (
@@ -48,9 +59,6 @@ const PAUSE_OUTPUT_BYTES = 1_024 * 1_024;
 const MAX_OUTPUT_BYTES = 64 * 1_024 * 1_024;
 const MAX_IDENTITIES = 16;
 const MAX_CREDENTIAL_BYTES = 1_024;
-/** Bounds of the time for which a request waits for the other nodes. */
-const MIN_PATIENCE_MS = 1_000;
-const MAX_PATIENCE_MS = 5_000;
 const PASSWORD_BYTES = 16;
 const EVENT_XID = -1;
 const PING_XID = -2;
@@ -60,7 +68,8 @@ const CONNECTED_STATE = 3;
 
 /**
  * One client's connection. Requests take effect and are answered in order: writes go to the log at
- * once, and a read runs right after this node has applied the write before it.
+ * once, and a read runs right after this node has applied the write before it. `Liveness` decides
+ * when the session is renewed, and how long a request may wait.
  */
 export class Connection implements Watcher {
   readonly id: number;
@@ -72,32 +81,20 @@ export class Connection implements Watcher {
   readonly #frames = new Frames();
   readonly #output = new Writer();
   readonly #pending: Pending[] = [];
+  readonly #liveness = new Liveness();
+  #state: State;
   #pendingBytes = 0;
-  /**
-   * `attaching`: the entry that opens or resumes the session is being committed. `ending`: the last
-   * request has been read, and awaits its response.
-   */
-  #phase: "new" | "attaching" | "open" | "ending" | "closed" = "new";
-  #attachment: { readonly handshake: Handshake; readonly password: string } | undefined;
-  #timeoutMs = 0;
-  /** When the last confirmed renewal was requested. */
-  #renewedAtMs = -Infinity;
-  /** When the first and the last request arrived that no confirmed renewal covers. */
-  #unrenewed: { readonly firstMs: number; lastMs: number } | undefined;
-  /** When the client last started to wait, or was sent a response, or moved up in a backlog. */
-  #progressAtMs: number;
-  #respondedAtMs = -Infinity;
   /** Whether `#output` holds a response, which needs a recent renewal. Watch events need none. */
-  #hasResponse = false;
-  #isPaused = false;
-  #isFlushDue = false;
+  #hasUnsentResponse = false;
+  #isSocketPaused = false;
+  #isProceedScheduled = false;
 
   constructor(server: KeeperServer, socket: ClientSocket, address: string | undefined) {
     this.#address = address;
     this.#server = server;
     this.#socket = socket;
     this.id = randomId(server.env.random);
-    this.#progressAtMs = server.env.clock.now();
+    this.#state = { kind: "new", acceptedAtMs: server.env.clock.now() };
   }
 
   get client(): KeeperClient {
@@ -110,7 +107,7 @@ export class Connection implements Watcher {
   }
 
   receive(bytes: Buffer): void {
-    if (this.#phase === "ending" || this.#phase === "closed") return;
+    if (this.#state.kind === "ending" || this.#state.kind === "closed") return;
     this.#frames.add(bytes);
     this.proceed();
   }
@@ -118,29 +115,20 @@ export class Connection implements Watcher {
   /** Handles the requests that have arrived, up to the limits. Call it when the socket has drained. */
   proceed(): void {
     this.#guarded(() => {
-      const nowMs = this.#server.env.clock.now();
-      const { maxRequestBytes } = this.#server.settings;
-      if (this.#phase === "new") this.#greet();
-      for (
-        let frame;
-        this.#phase === "open" && !this.#isFull && (frame = this.#frames.next(maxRequestBytes));
-      ) {
-        this.#noteActivity(nowMs);
-        if (!this.#isWaiting) this.#progressAtMs = nowMs;
-        this.#handle(frame, nowMs);
-      }
+      if (this.#state.kind === "new") this.#readHandshake();
+      this.#readRequests();
     });
-    const shouldPause = this.#phase === "attaching" || this.#isFull;
-    if (shouldPause !== this.#isPaused)
-      void (shouldPause ? this.#socket.pause() : this.#socket.resume());
-    this.#isPaused = shouldPause;
+    const shouldPause = this.#state.kind === "attaching" || this.#isFull;
+    if (shouldPause && !this.#isSocketPaused) this.#socket.pause();
+    if (!shouldPause && this.#isSocketPaused) this.#socket.resume();
+    this.#isSocketPaused = shouldPause;
     this.#flush();
   }
 
   /** Takes the result of this connection's oldest operation. */
   complete(result: WriteResult): void {
     this.#guarded(() => {
-      if (this.#phase === "attaching") return this.#attached(result);
+      if (this.#state.kind === "attaching") return this.#attached(this.#state, result);
       const pending = this.#shift();
       if (typeof result === "number") this.#respond(pending.xid, () => result);
       else this.#respond(pending.xid, () => (writeResult(this.#output, result), STATUS.ok));
@@ -161,76 +149,60 @@ export class Connection implements Watcher {
 
   /** @param requestedAtMs When the renewal that the leader has confirmed was requested. */
   renewed(requestedAtMs: number): void {
-    if (requestedAtMs < this.#renewedAtMs) return;
-    const lastMs = this.#unrenewed?.lastMs ?? -Infinity;
-    this.#renewedAtMs = requestedAtMs;
-    this.#unrenewed = lastMs > requestedAtMs ? { firstMs: requestedAtMs, lastMs } : undefined;
-    this.proceed();
+    if (this.#liveness.recordRenewal(requestedAtMs)) this.proceed();
   }
 
   /**
-   * Renews an active client's session once a sixth of its timeout has passed. Closes the connection
-   * if a request or a renewal waits too long, so that the client tries a node that has a quorum.
+   * Renews the session when that is due. Closes the connection if a request or a renewal waits too
+   * long, so that the client tries a node that has a quorum.
    */
   tick(nowMs: number): void {
-    if (this.#phase === "new") {
-      if (nowMs - this.#progressAtMs > HANDSHAKE_TIMEOUT_MS) this.close();
+    if (this.#state.kind === "new") {
+      if (nowMs - this.#state.acceptedAtMs > HANDSHAKE_TIMEOUT_MS) this.close();
       return;
     }
-    this.#allowForBacklog(nowMs);
-    const renewalDueMs =
-      this.#unrenewed && Math.max(this.#unrenewed.firstMs, this.#renewedAtMs + this.#timeoutMs / 6);
-    const waitingSinceMs = Math.min(
-      renewalDueMs ?? Infinity,
-      this.#isWaiting ? this.#progressAtMs : Infinity,
-    );
-    const patienceMs = Math.max(this.#timeoutMs / 2, MIN_PATIENCE_MS);
-    // While the node's writes commit, it has a quorum, and a renewal only waits behind them.
-    const stalledMs = nowMs - Math.max(waitingSinceMs, this.#server.writes.busyAtMs);
-    if (nowMs - waitingSinceMs > patienceMs || stalledMs > MAX_PATIENCE_MS)
+    const { busyAtMs } = this.#server.writes;
+    this.#allowForBacklog(nowMs, busyAtMs);
+    if (this.#liveness.hasStalled(nowMs, this.#isClientWaiting, busyAtMs))
       this.close(new KeeperError("unavailable", "a majority of the nodes did not respond in time"));
-    else if (nowMs >= (renewalDueMs ?? Infinity)) this.#server.renew(this);
+    else if (nowMs >= this.#liveness.renewalDueAtMs) this.#server.renew(this);
     else this.#flush();
   }
 
   /** The client learns only that the connection was lost, and may resume its session. */
   close(cause?: Error): void {
-    if (this.#phase === "closed") return;
+    if (this.#state.kind === "closed") return;
     this.#release(cause);
     this.#socket.destroy();
   }
 
-  get #isWaiting(): boolean {
-    return this.#phase === "attaching" || this.#pending.length > 0 || this.#hasResponse;
+  get #isClientWaiting(): boolean {
+    return this.#state.kind === "attaching" || this.#pending.length > 0 || this.#hasUnsentResponse;
   }
 
+  /** Whether a limit keeps the connection from reading further requests. */
   get #isFull(): boolean {
     if (this.#pending.length >= MAX_PENDING || this.#pendingBytes >= MAX_PENDING_BYTES) return true;
     if (this.#pending.length > 0 && this.#server.writes.isBacklogged) return true;
     return this.#output.length + this.#socket.writableLength >= PAUSE_OUTPUT_BYTES;
   }
 
-  #noteActivity(nowMs: number): void {
-    this.#unrenewed ??= { firstMs: nowMs, lastMs: nowMs };
-    this.#unrenewed.lastMs = nowMs;
-  }
-
   /** Keeps a client connected, and its session alive, while the node is busy with other writes. */
-  #allowForBacklog(nowMs: number): void {
-    const { busyAtMs } = this.#server.writes;
+  #allowForBacklog(nowMs: number, busyAtMs: number): void {
     // A response that is held back waits for the leader, not for the backlog.
-    if (this.#hasResponse) return;
-    this.#progressAtMs = Math.max(this.#progressAtMs, busyAtMs);
-    if (!this.#isPaused || this.#pending.length === 0) return;
+    if (this.#hasUnsentResponse) return;
+    this.#liveness.recordProgress(busyAtMs);
+    if (!this.#isSocketPaused || this.#pending.length === 0) return;
     // The client's pings wait behind its unread requests, so the node assumes that one has arrived.
-    this.#noteActivity(nowMs);
-    if (busyAtMs > this.#respondedAtMs && nowMs - this.#respondedAtMs >= this.#timeoutMs / 2) {
+    this.#liveness.recordActivity(nowMs);
+    if (this.#liveness.needsPingResponse(nowMs, busyAtMs)) {
       this.#guarded(() => this.#respond(PING_XID, () => STATUS.ok));
       this.#flush();
     }
   }
 
-  #greet(): void {
+  /** Responds to a four-letter command, or proposes to open or resume the session. */
+  #readHandshake(): void {
     const server = this.#server;
     const text = textResponse(this.#frames.prefix, server);
     if (text !== undefined) return this.#end(Buffer.from(text));
@@ -240,7 +212,7 @@ export class Connection implements Watcher {
     const handshake = parseHandshake(new Reader(frame));
     const { minSessionTimeoutMs, maxSessionTimeoutMs } = server.settings;
     const isNew = handshake.session === 0;
-    this.#timeoutMs = Math.min(
+    const timeoutMs = Math.min(
       Math.max(handshake.timeoutMs, minSessionTimeoutMs),
       maxSessionTimeoutMs,
     );
@@ -249,18 +221,17 @@ export class Connection implements Watcher {
       kind: isNew ? "open" : "resume",
       session: this.session,
       connection: this.id,
-      timeoutMs: this.#timeoutMs,
+      timeoutMs,
       password: isNew ? server.env.secret(PASSWORD_BYTES).toString("latin1") : handshake.password,
     } as const;
-    this.#phase = "attaching";
-    this.#progressAtMs = server.env.clock.now();
-    this.#attachment = { handshake, password: operation.password };
+    this.#state = { kind: "attaching", handshake, password: operation.password };
+    this.#liveness.timeoutMs = timeoutMs;
+    this.#liveness.recordProgress(server.env.clock.now());
     server.writes.add(operation);
   }
 
   /** The attachment went through the log, so this node knows every session and every zxid. */
-  #attached(result: WriteResult): void {
-    const { handshake, password } = this.#attachment!;
+  #attached({ handshake, password }: State & { kind: "attaching" }, result: WriteResult): void {
     // A client whose session has ended must learn that, whatever data it has seen.
     if (result !== STATUS.sessionExpired && handshake.lastZxid > this.#server.state.zxid)
       throw new KeeperError(
@@ -277,14 +248,25 @@ export class Connection implements Watcher {
     const output = this.#output;
     output.frame(() => {
       if (result === STATUS.ok)
-        output.int(0).int(this.#timeoutMs).long(this.session).data(password);
+        output.int(0).int(this.#liveness.timeoutMs).long(this.session).data(password);
       else output.int(0).int(0).long(0).data("\0".repeat(PASSWORD_BYTES));
       if (handshake.hasReadOnlyField) output.boolean(false);
     });
     if (result !== STATUS.ok) return this.#end();
     this.#server.addresses.set(this.session, this.id, this.#address);
-    this.#phase = "open";
-    this.#hasResponse = true;
+    this.#state = { kind: "open" };
+    this.#hasUnsentResponse = true;
+  }
+
+  #readRequests(): void {
+    const nowMs = this.#server.env.clock.now();
+    while (this.#state.kind === "open" && !this.#isFull) {
+      const frame = this.#frames.next(this.#server.settings.maxRequestBytes);
+      if (!frame) return;
+      this.#liveness.recordActivity(nowMs);
+      if (!this.#isClientWaiting) this.#liveness.recordProgress(nowMs);
+      this.#handle(frame, nowMs);
+    }
   }
 
   #handle(frame: Buffer, readAtMs: number): void {
@@ -297,7 +279,7 @@ export class Connection implements Watcher {
     const { identities } = this;
     if (parseWrite(type, input)) {
       const isLast = type === OPCODE.closeSession;
-      if (isLast) this.#phase = "ending";
+      if (isLast) this.#state = { kind: "ending" };
       this.#push({ kind: "write", xid, bytes, readAtMs, isLast });
       const request = frame.subarray(4);
       return this.#server.writes.add({
@@ -312,7 +294,7 @@ export class Connection implements Watcher {
     if (read) this.#push({ kind: "read", xid, bytes, readAtMs, read, identities });
     else {
       const status = type === OPCODE.auth ? this.#authenticate(input) : STATUS.unimplemented;
-      if (status === STATUS.authFailed) this.#phase = "ending";
+      if (status === STATUS.authFailed) this.#state = { kind: "ending" };
       this.#push({ kind: "status", xid, bytes, readAtMs, status });
     }
     this.#serveReads();
@@ -329,7 +311,7 @@ export class Connection implements Watcher {
 
   /** Serves the requests before the next write. */
   #serveReads(): void {
-    while (this.#phase !== "closed" && this.#pending[0] && this.#pending[0].kind !== "write") {
+    while (this.#state.kind !== "closed" && this.#pending[0] && this.#pending[0].kind !== "write") {
       const pending = this.#shift();
       if (pending.kind === "read") this.#serve(pending);
       else if (pending.kind === "status") {
@@ -365,7 +347,7 @@ export class Connection implements Watcher {
       output.length = statusAt;
       output.int(status);
     });
-    this.#hasResponse = true;
+    this.#hasUnsentResponse = true;
     this.#requireReading();
   }
 
@@ -390,26 +372,22 @@ export class Connection implements Watcher {
   }
 
   #proceedSoon(): void {
-    if (this.#isFlushDue) return;
-    this.#isFlushDue = true;
+    if (this.#isProceedScheduled) return;
+    this.#isProceedScheduled = true;
     queueMicrotask(() => {
-      this.#isFlushDue = false;
+      this.#isProceedScheduled = false;
       this.proceed();
     });
   }
 
-  /**
-   * A client trusts its session for two thirds of the timeout after a response. A response therefore
-   * waits unless the leader has confirmed a renewal within the last third.
-   */
+  /** Sends the output, unless it holds a response that must wait for a renewal. */
   #flush(): void {
-    if (this.#output.length === 0 || this.#phase === "closed") return;
+    if (this.#output.length === 0 || this.#state.kind === "closed") return;
     const nowMs = this.#server.env.clock.now();
-    if (this.#hasResponse) {
-      const ageMs = nowMs - this.#renewedAtMs;
-      if (ageMs >= this.#timeoutMs / 3) return this.#server.renew(this);
-      this.#hasResponse = false;
-      this.#progressAtMs = this.#respondedAtMs = nowMs;
+    if (this.#hasUnsentResponse) {
+      if (!this.#liveness.mayRespond(nowMs)) return this.#server.renew(this);
+      this.#hasUnsentResponse = false;
+      this.#liveness.recordResponse(nowMs);
     }
     const wasFull = this.#isFull;
     this.#socket.write(this.#output.take());
@@ -426,8 +404,8 @@ export class Connection implements Watcher {
 
   #release(cause?: Error): void {
     // A late attachment would take the session from the client's next connection.
-    if (this.#phase === "attaching") this.#server.writes.cancel(this.id);
-    this.#phase = "closed";
+    if (this.#state.kind === "attaching") this.#server.writes.cancel(this.id);
+    this.#state = { kind: "closed" };
     this.#server.release(this, cause);
   }
 
