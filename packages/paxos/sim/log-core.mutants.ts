@@ -34,7 +34,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "the entries in promises are ignored",
       file: `${LOG}/leader.ts`,
-      original: 'recovered.push(bound ?? createEntry(this.#member.term, "noop"));',
+      original: 'recovered.push(maybeChosen ?? createEntry(this.#member.term, "noop"));',
       planted: 'recovered.push(createEntry(this.#member.term, "noop"));',
     },
     {
@@ -119,8 +119,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a new leader serves reads before the recovered slots are decided",
       file: `${LOG}/leader.ts`,
-      original: "this.#isRoundRequested) && this.knowsDecided) {",
-      planted: "this.#isRoundRequested)) {",
+      original: 'if (!isDue || this.phase !== "current") return;',
+      planted: "if (!isDue) return;",
     },
     {
       bug: "a lost accept is not retransmitted",

@@ -39,7 +39,7 @@ const mutants: MutantsOfTarget = {
       original: "if (decided > this.#member.acceptor.decided) this.#decide();",
       planted: `const next = this.#member.acceptor.decided + 1;
         const last = Math.min(decided, this.#proposedUpTo);
-        if (last >= next) this.#decided(next, last);`,
+        if (last >= next) this.#markDecided(next, last);`,
     },
     {
       bug: "a leader never requests its own promise again if it arrived late",

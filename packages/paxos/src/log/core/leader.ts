@@ -21,12 +21,36 @@ import { reachedByQuorum } from "./reached-by-quorum.ts";
 import { Reconfiguration } from "./reconfiguration.ts";
 
 /**
+ * A leader passes through these phases in order, and may skip the first two.
+ *
+ * - `establishing`: it does not yet know the voters of all future slots, or is missing their
+ *   promises. It proposes only recovered entries, because new voters may have accepted entries from
+ *   an earlier leader.
+ * - `recovering`: it also accepts new commands. Some recovered slots are undecided, so an earlier
+ *   leader may have decided more than this node knows.
+ * - `current`: it knows every decided slot, so it also confirms reads and changes the membership.
+ */
+type Phase = "establishing" | "recovering" | "current";
+
+/**
  * The distinguished proposer for all slots ("Paxos Made Simple", §3).
  *
- * A new leader first proposes again every entry that an earlier ballot may have chosen, and fills
- * the gaps with no-ops. Once it is established, it accepts new commands. Each gets the next slot
- * and waits in a queue until that slot is within α of the last decided one. A slot is decided when
- * a quorum of that slot's voters has accepted it. Reads are confirmed by a round of heartbeats.
+ * A new leader first recovers the slots in which an earlier ballot may have chosen an entry: it
+ * proposes those entries again, and fills the gaps with no-ops. A new command gets the next slot,
+ * and waits in a queue until that slot is in the window: within α of the last decided one. A slot is
+ * decided when a quorum of its voters has accepted it. Reads are confirmed by a round of heartbeats.
+ *
+ * Five positions divide the slots. Each is the last slot of the part to its left:
+ *
+ * ```text
+ *    decided   |   proposed    |  to recover  |    queued    |
+ * -------------+------+--------+--------------+--------------+---> slots
+ *           decided   |   proposedUpTo   recoveredUpTo   lastIndex
+ *                ownSyncedUpTo
+ * ```
+ *
+ * The part to recover is empty once `#proposedUpTo` has passed `#recoveredUpTo`. `#ownSyncedUpTo`
+ * can be behind `decided`, because the other voters may form a quorum without this node.
  */
 export class Leader implements Role {
   readonly name = "leader";
@@ -36,27 +60,30 @@ export class Leader implements Role {
   readonly #member: Member;
   readonly #phase1: Phase1;
   readonly #peers: Peers;
-  /** The last slot in which an earlier ballot may have chosen an entry. */
-  #recoveredUpTo: number;
-  #isEstablished = false;
-  /** The last slot that this leader has proposed and accepted itself. */
-  #proposedUpTo: number;
-  /** Entries for the slots after both `#proposedUpTo` and `#recoveredUpTo`. */
-  readonly #queue = new ProposalQueue();
-  /** The last slot up to which this node's own acceptances are on disk, and so count. */
-  #ownMatch = 0;
-  /** Size of the entries from `append` that are not decided yet. Excludes recovered entries. */
-  #undecidedBytes = 0;
-  #sinceHeartbeatMs = 0;
-  #sinceQuorumCheckMs = 0;
   readonly #delivery: Delivery<unknown>;
   readonly #transfer: Transfer<Peer>;
+  /** Whether the phase `establishing` has ended. */
+  #isEstablished = false;
+
+  /** The last slot up to which this node's own acceptances are on disk, and so count. */
+  #ownSyncedUpTo = 0;
+  /** The last slot that this leader has proposed and accepted itself. */
+  #proposedUpTo: number;
+  /** The last slot in which an earlier ballot may have chosen an entry. */
+  #recoveredUpTo: number;
+  /** Entries for the slots after both `#proposedUpTo` and `#recoveredUpTo`. */
+  readonly #queue = new ProposalQueue();
+  /** Size of the entries from `append` that are not decided yet. Excludes recovered entries. */
+  #undecidedBytes = 0;
+  /** Caches the last configuration that was found to have a quorum of promises. */
+  #promisedBy: Configuration | undefined;
+
+  #sinceHeartbeatMs = 0;
+  #sinceQuorumCheckMs = 0;
   /** The heartbeat round that the successor must reply to, to show that it is still alive. */
   #handoverRound = 0;
   /** Whether a heartbeat round must start even if no read is waiting. */
   #isRoundRequested = false;
-  /** Caches the last configuration that was found to have a quorum of promises. */
-  #promisedBy: Configuration | undefined;
 
   constructor(member: Member, phase1: Phase1, delivery: Delivery<unknown>) {
     this.#member = member;
@@ -80,7 +107,7 @@ export class Leader implements Role {
       if (identity) peer.responded(identity);
     }
     this.#heartbeat();
-    this.#establish();
+    this.#tryToEstablish();
   }
 
   /** The last slot that has an entry, including queued entries. */
@@ -88,21 +115,14 @@ export class Leader implements Role {
     return Math.max(this.#proposedUpTo, this.#recoveredUpTo) + this.#queue.length;
   }
 
-  /**
-   * Whether the leader knows the voters of all future slots and has their promises. Until then it
-   * only proposes recovered entries, because new voters may have accepted entries from an earlier
-   * leader.
-   */
-  get isEstablished(): boolean {
-    return this.#isEstablished;
+  get phase(): Phase {
+    if (!this.#isEstablished) return "establishing";
+    return this.#member.acceptor.decided >= this.#recoveredUpTo ? "current" : "recovering";
   }
 
-  /**
-   * Whether every slot that an earlier ballot may have chosen is decided, so that `decided` is
-   * current.
-   */
-  get knowsDecided(): boolean {
-    return this.#isEstablished && this.#member.acceptor.decided >= this.#recoveredUpTo;
+  /** Whether the leader accepts new commands. */
+  get isEstablished(): boolean {
+    return this.#isEstablished;
   }
 
   /** The progress of each other node, for status reports. */
@@ -173,8 +193,8 @@ export class Leader implements Role {
     this.#sinceHeartbeatMs = 0;
     this.followerSet.startInterval();
     this.#peers.retransmit();
-    if (this.knowsDecided) this.changes.pin();
-    this.#prepareMore();
+    if (this.phase === "current") this.changes.recordStorageIds();
+    this.#prepareNewVoters();
     this.#heartbeat();
   }
 
@@ -189,9 +209,10 @@ export class Leader implements Role {
       return;
     }
     if (!("ballot" in message) || !isSameBallot(message.ballot, ballot)) return;
-    if (message.type === "promise") return this.#promised(from, message);
+    if (message.type === "promise") return this.#receivePromise(from, message);
     if (from === this.#member.id) {
-      if (message.type === "accepted") this.#ownMatch = Math.max(this.#ownMatch, message.match);
+      if (message.type === "accepted")
+        this.#ownSyncedUpTo = Math.max(this.#ownSyncedUpTo, message.match);
       return this.#decide();
     }
     const peer = this.#peers.get(from);
@@ -206,33 +227,48 @@ export class Leader implements Role {
         peer.decided = Math.min(peer.decided, message.match);
         return;
       case "heartbeat-reply":
-        return this.#heartbeatReply(from, peer, message);
+        return this.#receiveHeartbeatReply(from, peer, message);
     }
+  }
+
+  /** Called after the slots from `first` on were learned as decided from another node. */
+  learned(first: number): void {
+    const { acceptor, become } = this.#member;
+    // Another leader decided these slots, so this one has been deposed.
+    if (this.#isEstablished) return become.follow(undefined);
+    // This ballot may have proposed other entries in those slots. If it reported the slots as
+    // decided, its followers would decide those entries.
+    if (first <= this.#proposedUpTo) return become.follow(undefined);
+    this.#phase1.decidedUpTo(acceptor.decided);
+    this.#proposedUpTo = Math.max(this.#proposedUpTo, acceptor.decided);
+    this.#recoveredUpTo = Math.max(this.#recoveredUpTo, acceptor.decided);
   }
 
   /** Proposes what the window allows, replicates it, and starts a heartbeat round for new reads. */
   flush(): void {
-    if (!this.#isEstablished) this.#establish();
-    if (this.knowsDecided) this.changes.advance();
-    // A removed leader steps down once a quorum of the new voters has learned the earlier slots. It
-    // does so even if a later configuration includes it again, because only a voter can lead.
-    if (!this.#member.isVoter && this.changes.isInUse(this.#member.acceptor.decided + 1)) {
+    if (!this.#isEstablished) this.#tryToEstablish();
+    if (this.phase === "current") this.changes.advance();
+    if (this.#isReplacedByNewVoters) {
       this.handOver(undefined, true);
       return this.#stepDown();
     }
     this.#fillWindow();
     this.#propose();
     this.#confirmReads(); // This may free capacity for another round.
-    if ((this.reads.isDue || this.#isRoundRequested) && this.knowsDecided) {
-      this.#isRoundRequested = false;
-      this.reads.begin(this.#member.acceptor.decided);
-      this.#heartbeat();
-      this.#confirmReads(); // A sole voter is its own quorum.
-    }
+    this.#startRoundIfDue();
     this.#peers.sendUpTo(this.#proposedUpTo);
     if (this.#member.acceptor.decided === this.lastIndex)
       this.#peers.announceDecided(this.reads.number);
     if (this.#isSuccessorReady) this.#stepDown();
+  }
+
+  #startRoundIfDue(): void {
+    const isDue = this.reads.isDue || this.#isRoundRequested;
+    if (!isDue || this.phase !== "current") return;
+    this.#isRoundRequested = false;
+    this.reads.begin(this.#member.acceptor.decided);
+    this.#heartbeat();
+    this.#confirmReads(); // A sole voter is its own quorum.
   }
 
   /** Returns the number of the next heartbeat round. A reply to it was sent after this call. */
@@ -245,6 +281,14 @@ export class Leader implements Role {
     const { configurations, decided } = this.#member.acceptor;
     const { pendingMembers } = this.changes;
     return configurations.hasMemberSince(decided + 1, node) || pendingMembers.includes(node);
+  }
+
+  /**
+   * Whether this node was removed, and a quorum of the new voters has learned the earlier slots. It
+   * then steps down even if a later configuration includes it again, because only a voter can lead.
+   */
+  get #isReplacedByNewVoters(): boolean {
+    return !this.#member.isVoter && this.changes.isInUse(this.#member.acceptor.decided + 1);
   }
 
   /** A dead or lagging successor would lose the election to another node, so the leader waits. */
@@ -267,7 +311,7 @@ export class Leader implements Role {
     become.follow(undefined);
   }
 
-  #establish(): void {
+  #tryToEstablish(): void {
     this.#recoveredUpTo = Math.max(this.#recoveredUpTo, this.#phase1.lastSlot);
     const isDecided = this.#member.acceptor.decided >= this.#recoveredUpTo;
     // A recovered configuration entry may add voters, whose promises are needed too. They are known
@@ -293,10 +337,11 @@ export class Leader implements Role {
     const recovered: Entry[] = [];
     let queued = 0;
     for (let slot = first; slot <= end && this.#mayPropose(slot); slot++) {
-      const bound = this.#phase1.entryFor(slot);
+      // An earlier ballot may have chosen this entry, so no other may be proposed in its slot.
+      const maybeChosen = this.#phase1.entryFor(slot);
       if (slot <= this.#recoveredUpTo) {
-        recovered.push(bound ?? createEntry(this.#member.term, "noop"));
-      } else if (bound) {
+        recovered.push(maybeChosen ?? createEntry(this.#member.term, "noop"));
+      } else if (maybeChosen) {
         // A new voter accepted another leader's entry in a slot that is assigned to a queued one.
         return this.#member.become.follow(undefined);
       } else {
@@ -323,7 +368,7 @@ export class Leader implements Role {
   }
 
   /** Phase 1a for future voters that have not promised. Repeated with each heartbeat. */
-  #prepareMore(): void {
+  #prepareNewVoters(): void {
     const { configurations, decided } = this.#member.acceptor;
     for (const configuration of configurations.since(decided + 1)) {
       if (this.#phase1.hasQuorum(configuration)) continue;
@@ -340,13 +385,13 @@ export class Leader implements Role {
     else outbox.send(node, { type: "prepare", ballot, from });
   }
 
-  #promised(from: string, message: Promised): void {
+  #receivePromise(from: string, message: Promised): void {
     // A promise after the quorum is ignored, so that its entries cannot depose this leader.
     if (!this.#needsPromises || !this.#phase1.add(from, message)) return;
     if (message.next > 0) this.#prepare(from);
   }
 
-  #heartbeatReply(from: string, peer: Peer, { decided, readRound }: HeartbeatReply): void {
+  #receiveHeartbeatReply(from: string, peer: Peer, { decided, readRound }: HeartbeatReply): void {
     const { matchIndex, commitTold } = peer.progress;
     // A node that does not learn the decision of slots that it has accepted may have lost them.
     const isStuck = decided <= peer.decided && decided < Math.min(matchIndex, commitTold);
@@ -358,24 +403,11 @@ export class Leader implements Role {
     if (decided > this.#member.acceptor.decided) this.#decide();
   }
 
-  /** Called after the slots from `first` on were learned as decided from another node. */
-  learned(first: number): void {
-    const { acceptor, become } = this.#member;
-    // Another leader decided these slots, so this one has been deposed.
-    if (this.#isEstablished) return become.follow(undefined);
-    // This ballot may have proposed other entries in those slots. If it reported the slots as
-    // decided, its followers would decide those entries.
-    if (first <= this.#proposedUpTo) return become.follow(undefined);
-    this.#phase1.decidedUpTo(acceptor.decided);
-    this.#proposedUpTo = Math.max(this.#proposedUpTo, acceptor.decided);
-    this.#recoveredUpTo = Math.max(this.#recoveredUpTo, acceptor.decided);
-  }
-
   /** Handles phase 2b: decides, in order, each slot that a quorum of its voters has accepted. */
   #decide(): void {
     const { acceptor } = this.#member;
     const { configurations, promised } = acceptor;
-    const reached = this.#peers.reached(this.#ownMatch, (peer) =>
+    const reached = this.#peers.reached(this.#ownSyncedUpTo, (peer) =>
       Math.max(peer.progress.matchIndex, peer.decided),
     );
     for (;;) {
@@ -383,11 +415,11 @@ export class Leader implements Role {
       const accepted = reachedByQuorum(configurations.at(next), promised, reached);
       const upTo = Math.min(accepted, configurations.lastSlotOf(next), this.#proposedUpTo);
       if (upTo < next) break;
-      this.#decided(next, upTo);
+      this.#markDecided(next, upTo);
     }
   }
 
-  #decided(first: number, last: number): void {
+  #markDecided(first: number, last: number): void {
     const { acceptor } = this.#member;
     const { configurations } = acceptor;
     this.#undecidedBytes -= acceptor.log.sizeOf(Math.max(first, this.#recoveredUpTo + 1), last);
@@ -397,7 +429,7 @@ export class Leader implements Role {
     this.#phase1.decidedUpTo(last);
     if (configurations.latest !== before) {
       this.#updatePeers();
-      this.#prepareMore();
+      this.#prepareNewVoters();
     }
     // A removed leader stays until the new voters have learned these slots.
     if (!this.#member.isVoter) this.#heartbeat();

@@ -95,7 +95,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   }
 
   /** The leader's state, or undefined if this node is not the leader. */
-  get leadership(): Pick<Leader, "peers" | "knowsDecided" | "lastIndex"> | undefined {
+  get leadership(): Pick<Leader, "peers" | "lastIndex"> | undefined {
     return this.#leading;
   }
 

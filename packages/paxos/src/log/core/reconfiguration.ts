@@ -86,8 +86,11 @@ export class Reconfiguration {
     if (this.isInUse()) this.#finish({ id: pending.id, index: pending.index });
   }
 
-  /** Appends a configuration that pins the voters to their current data, if any is not pinned. */
-  pin(): void {
+  /**
+   * Appends a configuration with each voter's current storage ID, if the latest one is missing any.
+   * A voter that later loses its data then stops counting.
+   */
+  recordStorageIds(): void {
     if (this.#pending || !this.#isSettled) return;
     const { latest } = this.#member.acceptor.configurations;
     const membership = pinnedMembership(latest, (node) => this.#peers.identityOf(node));
