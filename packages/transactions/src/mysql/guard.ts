@@ -1,4 +1,15 @@
-/** Installs and verifies the triggers that lock written rows and record their images. */
+/**
+ * Installs and verifies the guard of a table: the triggers that lock each written row and save its
+ * images. An image is a copy of a row before or after a write, from which an undo restores it.
+ * Images are stored in three kinds of tables:
+ *
+ * - The image table receives all new images. Its columns match those of the guarded table.
+ * - An archive is an earlier image table, renamed when the guarded table's columns changed. An undo
+ *   still reads it, and it is dropped once it is empty.
+ * - A detached archive belongs to a table that was replaced by another of the same name, or that
+ *   lost its triggers. Its rows may not belong in the present table, so an undo that needs them is
+ *   blocked until an operator renames it to an archive.
+ */
 import { randomBytes } from "node:crypto";
 import { TransactionsError } from "../transactions-error.ts";
 import {
@@ -38,12 +49,19 @@ import { ENTER_SESSION, ifAllowed, LEAVE_SESSION } from "./undo-schema.ts";
 const GUARD_LOCK = "left(concat('quorate/', database()), 64)";
 const GUARD_WAIT_SECONDS = 60;
 
-/** A table whose writes can be undone, and the present state of its guard. */
+/**
+ * - `guarded`: the triggers and the image table match the table, so every write is recorded.
+ * - `unguarded`: the table has never been guarded, or its columns or keys have changed since.
+ * - `replaced`: an image table exists, but the table has none of the triggers that wrote it.
+ */
+type GuardState = "guarded" | "unguarded" | "replaced";
+
+/** A table whose writes can be undone, and what exists of its guard. */
 interface Inspection {
   readonly table: Table;
-  readonly images: Table | undefined;
+  readonly imageTable: Table | undefined;
   readonly triggers: readonly Trigger[];
-  readonly isGuarded: boolean;
+  readonly state: GuardState;
 }
 
 /**
@@ -60,7 +78,7 @@ export async function guardTable(db: Db, catalog: Catalog, name: string): Promis
   }
   const found = await inspect(db, catalog, name, "guard");
   await db.query(ENTER_SESSION);
-  if (found.isGuarded) {
+  if (found.state === "guarded") {
     if (await needsUpgrade(db, found)) await ifAllowed(install(db, found));
   } else if (!(await ifAllowed(install(db, found)))) {
     throw new TransactionsError(
@@ -92,6 +110,7 @@ export async function guardSql(db: Db, catalog: Catalog, name: string): Promise<
     `lock tables ${quoted(table.name)} write`,
     ...triggerSql(table, triggers),
     "unlock tables",
+    // Drops the archive if it is empty.
     `set @quorate_sql = if(exists (select 1 from ${archive}), 'do 0', 'drop table ${archive}')`,
     "prepare quorate_statement from @quorate_sql",
     "execute quorate_statement",
@@ -102,7 +121,7 @@ export async function guardSql(db: Db, catalog: Catalog, name: string): Promise<
 
 /** @throws {TransactionsError} `unsuitable` unless the triggers record every write to the table. */
 export async function requireGuarded(db: Db, catalog: Catalog, name: string): Promise<void> {
-  if ((await inspect(db, catalog, name, "write")).isGuarded) return;
+  if ((await inspect(db, catalog, name, "write")).state === "guarded") return;
   const hint = (await catalog.hasProcedures(db))
     ? ""
     : `; if it is guarded, run the SQL that "quorate-transactions schema" prints and grant this ` +
@@ -114,6 +133,10 @@ export async function requireGuarded(db: Db, catalog: Catalog, name: string): Pr
   );
 }
 
+/**
+ * @param occasion Whether the table is about to be guarded, or a transaction has written it.
+ * @throws {TransactionsError} `unsuitable` if no guard could undo the table's writes.
+ */
 async function inspect(
   db: Db,
   catalog: Catalog,
@@ -132,18 +155,29 @@ async function inspect(
   );
   const problems = problemsOf(table, triggers, foreignKeys);
   if (problems.length > 0) throw unsuitable(problems.join("; "));
-  const images = await describeTable(db, imageTableOf(table.name));
-  if (!images && (await hasCaseTwin(db, imageTableOf(table.name)))) {
+  const imageTable = await describeTable(db, imageTableOf(table.name));
+  if (!imageTable && (await hasCaseTwin(db, imageTableOf(table.name)))) {
     throw unsuitable("its name differs only in case from that of a guarded table; rename it");
   }
-  const isGuarded = fitsRows(images, table) && hasCurrentTriggers(table, triggers);
-  return { table, images, triggers, isGuarded };
+  return { table, imageTable, triggers, state: stateOf(table, imageTable, triggers) };
 }
 
-/** The names of constraints and triggers are case-insensitive, so they would collide. */
-async function hasCaseTwin(db: Db, images: string): Promise<boolean> {
+function stateOf(
+  table: Table,
+  imageTable: Table | undefined,
+  triggers: readonly Trigger[],
+): GuardState {
+  if (fitsRows(imageTable, table) && hasCurrentTriggers(table, triggers)) return "guarded";
+  return imageTable && !hasAnyTrigger(table, triggers) ? "replaced" : "unguarded";
+}
+
+/**
+ * Whether an image table has this name in another case. The names of constraints and triggers are
+ * case-insensitive, so those of the two tables would collide.
+ */
+async function hasCaseTwin(db: Db, imageTable: string): Promise<boolean> {
   const existing = await tablesStartingWith(db, imageTableOf(""));
-  return existing.some((name) => name.toLowerCase() === images.toLowerCase());
+  return existing.some((name) => name.toLowerCase() === imageTable.toLowerCase());
 }
 
 function problemsOf(
@@ -173,6 +207,7 @@ function problemsOf(
   ].filter((problem) => problem !== false);
 }
 
+/** Whether the triggers are those of an earlier version, which shift timestamps in MySQL. */
 async function needsUpgrade(db: Db, { table, triggers }: Inspection): Promise<boolean> {
   if (!copiesInLocalTime(table, triggers)) return false;
   const [server] = await rowsOf(db, "select version() as version");
@@ -180,37 +215,32 @@ async function needsUpgrade(db: Db, { table, triggers }: Inspection): Promise<bo
 }
 
 /** Always replaces the triggers, because other processes notice a change by their creation time. */
-async function install(db: Db, { table, images, triggers, isGuarded }: Inspection): Promise<void> {
-  const run = async (statements: readonly string[]): Promise<void> => {
-    for (const sql of statements) await rowsOf(db, sql);
-  };
-  if (images && !hasAnyTrigger(table, triggers)) {
-    // The table was replaced. Its predecessor's rows must not be restored into it.
-    const detached = detachedPrefixOf(table.name);
-    for (const archive of await tablesStartingWith(db, archivePrefixOf(table.name))) {
-      await run([`rename table ${quoted(archive)} to ${uniqueName(detached)}`]);
-    }
-    await run([...dropTriggersSql(table), ...imageTableSql(table, uniqueName(detached))]);
-  } else if (!fitsRows(images, table)) {
-    await run(imageTableSql(table, images && uniqueName(archivePrefixOf(table.name))));
+async function install(db: Db, found: Inspection): Promise<void> {
+  const { table, imageTable, state } = found;
+  if (state === "replaced") {
+    await detachImages(db, table);
+  } else if (!fitsRows(imageTable, table)) {
+    const archive = imageTable && uniqueName(archivePrefixOf(table.name));
+    await runAll(db, imageTableSql(table, archive));
   }
-  if (!isGuarded) await relock(db, table);
-  // While a trigger is missing, a writer could change a row that a branch has locked.
-  const isLocked = await ifAllowed(rowsOf(db, `lock tables ${quoted(table.name)} write`));
-  if (!isLocked && (await hasUndecidedWrites(db, table.name))) {
-    // An upgrade can wait for the next call.
-    if (isGuarded) return;
-    throw new TransactionsError(
-      "unsuitable",
-      `cannot guard ${printed(table.name)} while transactions that wrote it are undecided: grant ` +
-        "this user LOCK TABLES, or call guard again after they have finished",
-    );
-  }
-  await run([...triggerSql(table, triggers), "unlock tables"]);
+  if (state !== "guarded") await relockUndecidedRows(db, table);
+  await replaceTriggers(db, found);
 }
 
-/** A lock is derived from the primary key's columns and collations, which may have changed. */
-async function relock(db: Db, table: Table): Promise<void> {
+/** Detaches the image table and the archives of a table's predecessor, and creates a new one. */
+async function detachImages(db: Db, table: Table): Promise<void> {
+  const detached = detachedPrefixOf(table.name);
+  for (const archive of await tablesStartingWith(db, archivePrefixOf(table.name))) {
+    await rowsOf(db, `rename table ${quoted(archive)} to ${uniqueName(detached)}`);
+  }
+  await runAll(db, [...dropTriggersSql(table), ...imageTableSql(table, uniqueName(detached))]);
+}
+
+/**
+ * Locks the rows that have images again. A lock is derived from the primary key's columns and
+ * collations, which may have changed.
+ */
+async function relockUndecidedRows(db: Db, table: Table): Promise<void> {
   const archives = await tablesStartingWith(db, archivePrefixOf(table.name));
   for (const name of [imageTableOf(table.name), ...archives]) {
     if (name.startsWith(detachedPrefixOf(table.name))) continue;
@@ -218,6 +248,21 @@ async function relock(db: Db, table: Table): Promise<void> {
     const sql = images && relockSql(table, images);
     if (sql) await rowsOf(db, sql);
   }
+}
+
+async function replaceTriggers(db: Db, { table, triggers, state }: Inspection): Promise<void> {
+  // While a trigger is missing, a writer could change a row that a branch has locked.
+  const isLocked = await ifAllowed(rowsOf(db, `lock tables ${quoted(table.name)} write`));
+  if (!isLocked && (await hasUndecidedWrites(db, table.name))) {
+    // An upgrade can wait for the next call.
+    if (state === "guarded") return;
+    throw new TransactionsError(
+      "unsuitable",
+      `cannot guard ${printed(table.name)} while transactions that wrote it are undecided: grant ` +
+        "this user LOCK TABLES, or call guard again after they have finished",
+    );
+  }
+  await runAll(db, [...triggerSql(table, triggers), "unlock tables"]);
 }
 
 async function hasUndecidedWrites(db: Db, table: string): Promise<boolean> {
@@ -231,6 +276,10 @@ async function dropEmptyArchives(db: Db, table: string): Promise<void> {
     const rows = await rowsOf(db, `select 1 from ${quoted(archive)} limit 1`);
     if (rows.length === 0) await rowsOf(db, `drop table if exists ${quoted(archive)}`);
   }
+}
+
+async function runAll(db: Db, statements: readonly string[]): Promise<void> {
+  for (const sql of statements) await rowsOf(db, sql);
 }
 
 function uniqueName(prefix: string): string {
