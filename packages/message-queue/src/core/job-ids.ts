@@ -1,6 +1,21 @@
-// Deduplication and lookup by job ID. Each topic has one table, so an ID is found whichever partition its job
-// went to. The table holds fixed-size binary entries instead of a map of strings, because every
-// checkpoint serializes the whole state: copying bytes keeps that fast with a million IDs.
+/**
+ * Deduplication and lookup by job ID. Each topic has one table, so an ID is found whichever
+ * partition its job went to. An entry maps the digest of an ID to its owner: the latest job that was
+ * stored with it. The entry's expiry gives the ID one of three states:
+ *
+ * | state       | expiry     | names its owner    | rejects duplicates            |
+ * | ----------- | ---------- | ------------------ | ----------------------------- |
+ * | `in-window` | future     | yes                | yes                           |
+ * | `expired`   | past       | until it is pruned | while its owner is unfinished |
+ * | `released`  | `RELEASED` | no                 | no                            |
+ *
+ * A published ID starts in its window, and a restored one as expired. An ID is released when its
+ * job is cancelled or replaced. Pruning removes the released entries, and the expired ones that the
+ * caller does not retain. Only the caller knows whether a job is unfinished: see `JobOwners`.
+ *
+ * The table holds fixed-size binary entries instead of a map of strings, because every checkpoint
+ * serializes the whole state: copying bytes keeps that fast with a million IDs.
+ */
 import {
   keyOf,
   type Partition,
@@ -19,7 +34,7 @@ export const DIGEST_BYTES = 16;
 const AT = { flags: 16, partition: 18, offset: 20, expiresAtMs: 26 } as const;
 const ENTRY_BYTES = 32;
 const LAST_TIME_MS = 2 ** 48 - 1;
-/** The expiry of an ID that names no job. */
+/** The expiry of a released ID. */
 const RELEASED = 0;
 const BUCKETS = 4_096;
 /** Minimum time between two scans for expired entries, normally and when the table is full. */
@@ -35,6 +50,8 @@ export const JOB_FLAGS = {
   /** Set by a restore, which does not know whether the job had `replaces`. */
   restored: 8,
 } as const;
+
+type IdState = "in-window" | "expired" | "released";
 
 /** The latest job that was stored with an ID. */
 export interface IdOwner {
@@ -53,6 +70,7 @@ export interface JobIdTable {
   readonly buckets: Map<number, Bucket>;
 }
 
+/** Entries of `ENTRY_BYTES` each, in no order, followed by spare capacity. */
 interface Bucket {
   entries: Buffer;
   usedBytes: number;
@@ -63,6 +81,7 @@ export type StoredAt = readonly [partition: number, offset: number];
 /**
  * Returns the topic's table, creating or pruning it if necessary before `added` IDs are added.
  *
+ * @param retains Command versions before 5 have none, and retain no expired entry.
  * @param retainsIfFull Replaces `retains` in a full table. Command versions before 7 have none.
  */
 export function jobIdsOf(
@@ -79,16 +98,17 @@ export function jobIdsOf(
   const intervalMs = isFull() ? FULL_PRUNE_INTERVAL_MS : PRUNE_INTERVAL_MS;
   // A new leader's clock may be behind the previous leader's.
   if (Math.abs(nowMs - table.prunedAtMs) < intervalMs) return table;
-  prune(table, nowMs, (isFull() && retainsIfFull) || retains);
+  prune(table, nowMs, isFull() ? (retainsIfFull ?? retains) : retains);
+  // In versions 5 and 6, a table that is still full retains only the jobs that can be replaced.
   if (retains && !retainsIfFull && isFull())
     prune(table, nowMs, (owner) => (owner.flags & JOB_FLAGS.replaces) !== 0);
   return table;
 }
 
 /**
- * Records that the job with this digest is stored at `location`, unless the ID is in use.
+ * Records that the job with this digest is stored at `location`, unless the ID is in its window.
  *
- * @returns The location of the earlier job if the ID has not expired, or `"full"` at the limit.
+ * @returns The location of the earlier job if the ID is in its window, or `"full"` at the limit.
  */
 export function registerJobId(
   table: JobIdTable,
@@ -98,11 +118,11 @@ export function registerJobId(
   windowMs: number,
   flags: number = 0,
 ): StoredAt | "registered" | "full" {
-  const index = digest.readUInt16BE() % BUCKETS;
+  const index = bucketIndexOf(digest);
   const bucket = table.buckets.get(index) ?? { entries: Buffer.alloc(0), usedBytes: 0 };
   let at = positionOf(bucket, digest);
   if (at < bucket.usedBytes) {
-    if (isInWindow(bucket.entries, at, nowMs)) return locationIn(bucket.entries, at);
+    if (stateAt(bucket.entries, at, nowMs) === "in-window") return locationAt(bucket.entries, at);
   } else {
     if (table.count >= MAX_JOB_IDS) return "full";
     at = allocate(bucket);
@@ -140,7 +160,7 @@ export function restoreJobId(
   const expiredAtMs = Math.max(RELEASED + 1, Math.floor(Math.min(timestampMs, nowMs)));
   const entry = entryOf(state, topicId, digest);
   if (entry) {
-    const [otherIndex, otherOffset] = locationIn(entry);
+    const [otherIndex, otherOffset] = locationAt(entry, 0);
     const isLater = index === otherIndex ? offset > otherOffset : expiredAtMs > expiryAt(entry, 0);
     if (!isLater) return true;
     releaseJobId(state, keyOf(topicId, otherIndex), otherOffset, digest);
@@ -149,7 +169,7 @@ export function restoreJobId(
   return registerJobId(table, digest, [index, offset], expiredAtMs, 0, flags) !== "full";
 }
 
-/** Returns the location of the job with this digest, unless its ID has expired. */
+/** Returns the location of the job with this digest, if its ID is in its window. */
 export function locateJobId(
   state: QueueState,
   topicId: string,
@@ -157,10 +177,10 @@ export function locateJobId(
   nowMs: number,
 ): StoredAt | undefined {
   const entry = entryOf(state, topicId, digest);
-  return entry && isInWindow(entry, 0, nowMs) ? locationIn(entry) : undefined;
+  return entry && stateAt(entry, 0, nowMs) === "in-window" ? locationAt(entry, 0) : undefined;
 }
 
-/** Returns the job with this digest, even if its ID has expired. */
+/** Returns the job with this digest, if its ID is in its window or expired. */
 export function ownerOfJobId(
   state: QueueState,
   topicId: string,
@@ -170,27 +190,7 @@ export function ownerOfJobId(
   return entry && ownerAt(entry, 0);
 }
 
-/**
- * The expiry gives an ID one of three states:
- * - In its window (a future time): it names its job, and rejects duplicates.
- * - Expired (a past time): it names its job until it is pruned, and rejects duplicates while that
- *   job is unfinished. A restored ID starts here.
- * - `RELEASED`: it names no job.
- */
-function expiryAt(entries: Buffer, at: number): number {
-  return entries.readUIntBE(at + AT.expiresAtMs, 6);
-}
-
-function isInWindow(entries: Buffer, at: number, nowMs: number): boolean {
-  return expiryAt(entries, at) > nowMs;
-}
-
-function ownerAt(entries: Buffer, at: number): IdOwner | undefined {
-  if (expiryAt(entries, at) === RELEASED) return undefined;
-  return { location: locationIn(entries, at), flags: entries.readUInt16BE(at + AT.flags) };
-}
-
-/** Makes an ID name no job, unless it belongs to a later job. */
+/** Releases the ID of the job at `offset`, unless a later job owns it. */
 export function releaseJobId(
   state: QueueState,
   key: PartitionKey,
@@ -199,20 +199,10 @@ export function releaseJobId(
 ): void {
   const [topicId, index] = splitKey(key);
   const entry = entryOf(state, topicId, digest);
-  if (entry && String(locationIn(entry)) === String([index, offset]))
+  if (!entry) return;
+  const [ownerIndex, ownerOffset] = locationAt(entry, 0);
+  if (ownerIndex === index && ownerOffset === offset)
     entry.writeUIntBE(RELEASED, AT.expiresAtMs, 6);
-}
-
-function entryOf(state: QueueState, topicId: string, digest: Buffer): Buffer | undefined {
-  const { jobIdTable } = partitionOf(state, keyOf(topicId, 0));
-  const bucket = jobIdTable?.buckets.get(digest.readUInt16BE() % BUCKETS);
-  if (!bucket) return undefined;
-  const at = positionOf(bucket, digest);
-  return at < bucket.usedBytes ? bucket.entries.subarray(at) : undefined;
-}
-
-function locationIn(entries: Buffer, at: number = 0): StoredAt {
-  return [entries.readUInt16BE(at + AT.partition), entries.readUIntBE(at + AT.offset, 6)];
 }
 
 /** Frees the expired IDs of a topic to which no more jobs are published. */
@@ -220,6 +210,39 @@ export function pruneJobIds(partition: Partition, nowMs: number, retains?: Retai
   if (!partition.jobIdTable) return;
   prune(partition.jobIdTable, nowMs, retains);
   if (partition.jobIdTable.count === 0) delete partition.jobIdTable;
+}
+
+/** Returns a view of the bucket that starts at the digest's entry, if it has one. */
+function entryOf(state: QueueState, topicId: string, digest: Buffer): Buffer | undefined {
+  const { jobIdTable } = partitionOf(state, keyOf(topicId, 0));
+  const bucket = jobIdTable?.buckets.get(bucketIndexOf(digest));
+  if (!bucket) return undefined;
+  const at = positionOf(bucket, digest);
+  return at < bucket.usedBytes ? bucket.entries.subarray(at) : undefined;
+}
+
+function stateAt(entries: Buffer, at: number, nowMs: number): IdState {
+  const expiresAtMs = expiryAt(entries, at);
+  if (expiresAtMs > nowMs) return "in-window";
+  return expiresAtMs === RELEASED ? "released" : "expired";
+}
+
+function expiryAt(entries: Buffer, at: number): number {
+  return entries.readUIntBE(at + AT.expiresAtMs, 6);
+}
+
+function locationAt(entries: Buffer, at: number): StoredAt {
+  return [entries.readUInt16BE(at + AT.partition), entries.readUIntBE(at + AT.offset, 6)];
+}
+
+/** Returns undefined if the ID is released. */
+function ownerAt(entries: Buffer, at: number): IdOwner | undefined {
+  if (expiryAt(entries, at) === RELEASED) return undefined;
+  return { location: locationAt(entries, at), flags: entries.readUInt16BE(at + AT.flags) };
+}
+
+function bucketIndexOf(digest: Buffer): number {
+  return digest.readUInt16BE() % BUCKETS;
 }
 
 /** Returns the position of the digest's entry, or `usedBytes` if it has none. */
@@ -251,10 +274,10 @@ function prune(table: JobIdTable, nowMs: number, retains: Retains | undefined): 
   for (const [index, bucket] of table.buckets) {
     const { entries, usedBytes } = bucket;
     for (let at = usedBytes - ENTRY_BYTES; at >= 0; at -= ENTRY_BYTES) {
-      if (isInWindow(entries, at, nowMs)) continue;
+      if (stateAt(entries, at, nowMs) === "in-window") continue;
       const owner = retains && ownerAt(entries, at);
       if (owner && retains(owner)) continue;
-      // The last entry, which is known to stay, takes the place of the expired one.
+      // The last entry, which is known to stay, takes the place of the removed one.
       bucket.usedBytes -= ENTRY_BYTES;
       entries.copyWithin(at, bucket.usedBytes, bucket.usedBytes + ENTRY_BYTES);
       table.count--;
