@@ -2,8 +2,7 @@
  * Reads Kafka record batches: decompresses them, and filters out the records that a consumer must
  * not see. `core/record-batch.ts` has the format of a batch.
  */
-import { Decompress } from "fzstd";
-import { gunzipSync } from "node:zlib";
+import { gunzipSync, zstdDecompressSync } from "node:zlib";
 import snappy from "snappyjs";
 import {
   batchesIn,
@@ -18,12 +17,11 @@ import {
 import { type Aborted, firstWhere } from "./core/state.ts";
 import { QueueError } from "./queue-error.ts";
 
-/** Limit for the uncompressed records of one batch, and for a zstd window. */
+/** Limit for the uncompressed records of one batch. */
 const MAX_UNCOMPRESSED_BYTES = 128 * 1_024 * 1_024;
 /** Java clients frame Snappy blocks with this magic number and two version fields. */
 const XERIAL_MAGIC = Buffer.from("\x82SNAPPY\0", "latin1");
 const LZ4_MAGIC = 0x18_4d_22_04;
-const ZSTD_MAGIC = 0xfd_2f_b5_28;
 
 /** Decompressors, indexed by the codec number in a batch's attributes. */
 const CODECS: readonly ((bytes: Buffer) => Buffer)[] = [
@@ -93,44 +91,12 @@ function fromSnappy(bytes: Buffer): Buffer {
   return output.bytes;
 }
 
+/** By default, the decoder also rejects a frame whose window exceeds 128 MiB. */
 function fromZstd(bytes: Buffer): Buffer {
-  for (let at = 0; at < bytes.length;) at = checkZstdFrame(bytes, at);
-  const output = new BoundedBuffer();
-  new Decompress((chunk) => output.add(chunk)).push(bytes, true);
-  return output.bytes;
-}
-
-/**
- * Limits a frame's window size (RFC 8878, 3.1.1), because the decoder allocates whatever a header
- * declares. Returns the position after the frame.
- */
-function checkZstdFrame(bytes: Buffer, start: number): number {
-  const magic = bytes.readUInt32LE(start);
-  const isSkippable = magic >>> 4 === 0x1_84_d2_a5;
-  if (isSkippable) return start + 8 + bytes.readUInt32LE(start + 4);
-  if (magic !== ZSTD_MAGIC) throw new Error("invalid zstd frame");
-  // The header has the magic number, the flags, a window descriptor unless the frame is a single
-  // segment, a dictionary ID of 0, 1, 2 or 4 bytes, and the size of the content.
-  const flags = bytes.readUInt8(start + 4);
-  const isSingleSegment = (flags & 0x20) !== 0;
-  const sizeBytes = flags >> 6 === 0 ? Number(isSingleSegment) : 1 << (flags >> 6);
-  const sizeAt = start + (isSingleSegment ? 5 : 6) + ((1 << (flags & 3)) >> 1);
-  const descriptor = bytes.readUInt8(start + 5);
-  // The window of a single segment is its whole content.
-  const windowBytes = isSingleSegment
-    ? bytes.subarray(sizeAt, sizeAt + sizeBytes).reduceRight((size, byte) => size * 256 + byte, 0)
-    : 2 ** (10 + (descriptor >> 3)) * (1 + (descriptor & 7) / 8);
-  if (windowBytes > MAX_UNCOMPRESSED_BYTES)
-    throw new Error(`the zstd window exceeds ${MAX_UNCOMPRESSED_BYTES} bytes`);
-  // A block header has a last-block flag in bit 0, the type in bits 1 and 2, and then the size. A
-  // run-length block stores one byte, whatever its size. Flag 4 of the frame adds a 4-byte
-  // checksum.
-  for (let at = sizeAt + sizeBytes; ;) {
-    const header = bytes.readUIntLE(at, 3);
-    const isRunLength = (header & 6) === 2;
-    at += 3 + (isRunLength ? 1 : header >> 3);
-    if (header & 1) return at + (flags & 4);
-  }
+  return zstdDecompressSync(bytes, {
+    maxOutputLength: MAX_UNCOMPRESSED_BYTES,
+    rejectGarbageAfterEnd: true,
+  });
 }
 
 /** Decodes the LZ4 frame format. Its checksums are skipped, because the batch has its own. */

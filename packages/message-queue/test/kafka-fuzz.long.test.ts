@@ -1,5 +1,5 @@
 import { seededRandom } from "@quorate/runtime";
-import { gzipSync } from "node:zlib";
+import { gzipSync, zstdCompressSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { HEADER_BYTES, requireBatch, withRecords } from "../src/core/record-batch.ts";
 import { APIS } from "../src/kafka/messages.generated.ts";
@@ -159,16 +159,31 @@ describe("limits", () => {
   });
 
   it.each([
-    ["a zstd window", 4, "28b52ffd00a0010000", "window exceeds"],
-    ["a zstd content size", 4, "28b52ffda000000040010000", "window exceeds"],
+    ["a zstd window", 4, "28b52ffd00a0010000", "too much memory"],
+    ["a zstd content size", 4, "28b52ffda000000040010000", "too much memory"],
     ["a Snappy length", 2, "8080808004", "too big"],
   ])("%s of 1 GiB is rejected before it is allocated", (_, codec, hex, reason) => {
     const batch = withRecords(batchOf([1]), 1, Buffer.from(hex, "hex"), codec);
     expect(() => summaryOf(batch)).toThrow(reason);
   });
 
-  it("decompression stops at 128 MiB", () => {
-    const members = Buffer.concat(upTo(129).fill(gzipSync(Buffer.alloc(2 ** 20))));
-    expect(() => summaryOf(withRecords(batchOf([1]), 1, members, 1))).toThrow("134217728");
+  it.each([
+    ["gzip", 1, gzipSync],
+    ["zstd", 4, zstdCompressSync],
+  ])("%s decompression stops at 128 MiB", (_, codec, compress) => {
+    const members = Buffer.concat(upTo(129).fill(compress(Buffer.alloc(2 ** 20))));
+    expect(() => summaryOf(withRecords(batchOf([1]), 1, members, codec))).toThrow("134217728");
+  });
+
+  it("all zstd frames of a batch are read, and a truncated frame or other bytes are rejected", () => {
+    const batch = batchOf([1]);
+    const body = batch.subarray(HEADER_BYTES);
+    const frames = Buffer.concat(
+      [body.subarray(0, 3), body.subarray(3)].map((part) => zstdCompressSync(part)),
+    );
+    const read = (bytes: Buffer) => summaryOf(withRecords(batch, 1, bytes, 4));
+    expect(read(frames)).toEqual(summaryOf(batch));
+    expect(() => read(frames.subarray(0, -1))).toThrow("cannot be read");
+    expect(() => read(Buffer.concat([frames, Buffer.from("junk")]))).toThrow("cannot be read");
   });
 });

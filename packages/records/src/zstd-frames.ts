@@ -6,8 +6,8 @@ const RLE_BLOCK = 1;
 
 /**
  * Splits zstd data into frames, using the lengths in frame and block headers (RFC 8878, section
- * 3.1). Node.js 26.0 and Deno stop after the first frame and accept a truncated one. Later
- * versions of Node.js still ignore, by default, whatever follows a frame and is not one.
+ * 3.1). Without this, Deno 2.9 stops after the first frame and accepts a truncated one, and Bun 1.5
+ * ignores the rest of a file after a corrupt frame header, even with `rejectGarbageAfterEnd`.
  */
 export class ZstdFrames {
   readonly #chunks: AsyncIterator<Uint8Array>;

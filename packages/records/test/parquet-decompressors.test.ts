@@ -1,6 +1,6 @@
 import zlib from "node:zlib";
 import { decompressPage } from "hyparquet/src/datapage.js";
-import { beforeEach, describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { DECOMPRESSORS } from "../src/parquet/decompressors.ts";
 
 function textOf(codec: "LZ4" | "LZ4_RAW" | "ZSTD", hex: string, length: number): string {
@@ -8,16 +8,9 @@ function textOf(codec: "LZ4" | "LZ4_RAW" | "ZSTD", hex: string, length: number):
   return Buffer.from(page).toString();
 }
 
-describe.each(["the default decoder", "fzstd"])("a zstd page, with %s,", (decoder) => {
+describe("a zstd page", () => {
   const FRAME = "28b52ffd2003190000616263";
   const SKIPPABLE = "502a4d1802000000ffff";
-
-  beforeEach(() => {
-    const { zstdDecompressSync } = zlib;
-    // A short result, as Node.js 26.0 returns for several frames, selects fzstd.
-    if (decoder === "fzstd") Object.assign(zlib, { zstdDecompressSync: () => Buffer.alloc(0) });
-    return () => Object.assign(zlib, { zstdDecompressSync });
-  });
 
   it.each([
     ["one frame", FRAME, "abc"],
@@ -25,6 +18,16 @@ describe.each(["the default decoder", "fzstd"])("a zstd page, with %s,", (decode
     ["a skippable frame", SKIPPABLE + FRAME, "abc"],
   ])("is read in full if it has %s", (_, hex, text) => {
     expect(textOf("ZSTD", hex, text.length)).toBe(text);
+  });
+
+  it("is read in full by a decoder that stops after one frame, as Deno's does", () => {
+    const { zstdDecompressSync } = zlib;
+    using _ = vi
+      .spyOn(zlib, "zstdDecompressSync")
+      .mockImplementation((bytes, options) =>
+        zstdDecompressSync(bytes.subarray(0, FRAME.length / 2), options),
+      );
+    expect(textOf("ZSTD", FRAME.repeat(3), 9)).toBe("abcabcabc");
   });
 
   it.each([
