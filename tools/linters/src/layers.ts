@@ -61,4 +61,8 @@ const layers: Rule = {
   },
 };
 
-export default { meta: { name: "quorate" }, rules: { layers } };
+const plugin: { meta: { name: string }; rules: { layers: Rule } } = {
+  meta: { name: "quorate" },
+  rules: { layers },
+};
+export default plugin;
