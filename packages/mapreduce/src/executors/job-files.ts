@@ -15,22 +15,7 @@ const CHUNK_BYTES = 64 * 1_024;
 export interface JobFile {
   /** The URL against which its imports are resolved. */
   readonly location: string;
-  /** The text without its imports of types. */
-  readonly code: string;
   readonly digest: string;
-  /** The specifiers that are not relative. Like `imports`, it may include text from comments. */
-  readonly packages: readonly string[];
-  readonly imports: readonly RelativeImport[];
-}
-
-type Contents = Pick<JobFile, "code" | "digest">;
-
-/** A relative import, as absolute URLs. */
-export interface RelativeImport {
-  /** The specifier, resolved against the importer's location. The file may not exist. */
-  readonly written: string;
-  /** The file that exists. In TypeScript, its extension may differ from the written one. */
-  readonly found: string | undefined;
 }
 
 /**
@@ -45,9 +30,8 @@ export function jobFiles(entry: string): ReadonlyMap<string, JobFile> {
     const location = realUrl(url);
     const contents = contentsOf(url, location.endsWith(".json"));
     if (contents === undefined) continue;
-    const file = scanned(contents, location);
-    files.set(url, file);
-    for (const { found } of file.imports) if (found) urls.add(found);
+    files.set(url, { location, digest: contents.digest });
+    for (const imported of importedFiles(contents.code, location)) urls.add(imported);
   }
   return files;
 }
@@ -64,22 +48,22 @@ export function realUrl(url: string): string {
   }
 }
 
-function scanned({ code, digest }: Contents, location: string): JobFile {
-  const specifiers = Array.from(code.matchAll(SPECIFIER), ([, each]) => each!);
-  return {
-    location,
-    code,
-    digest,
-    packages: specifiers.filter((each) => !each.startsWith(".")),
-    imports: specifiers
-      .filter((each) => each.startsWith("."))
-      .map((each) => relativeImport(new URL(each, location).href)),
-  };
-}
-
-function relativeImport(written: string): RelativeImport {
-  const completed = SUFFIXES.map((suffix) => written.replace(/\/$/, "") + suffix);
-  return { written, found: [written, written.replace(/js$/, "ts"), ...completed].find(isFile) };
+/**
+ * Returns the URLs of the existing files that `code` imports by a relative path, also in comments.
+ * In TypeScript, a file's extension may differ from the written one.
+ */
+function importedFiles(code: string, location: string): string[] {
+  const specifiers = Array.from(
+    code.replace(TYPE_IMPORT, "").matchAll(SPECIFIER),
+    ([, each]) => each!,
+  );
+  return specifiers
+    .filter((specifier) => specifier.startsWith("."))
+    .flatMap((specifier) => {
+      const written = new URL(specifier, location).href;
+      const completed = SUFFIXES.map((suffix) => written.replace(/\/$/, "") + suffix);
+      return [written, written.replace(/js$/, "ts"), ...completed].find(isFile) ?? [];
+    });
 }
 
 function isFile(url: string): boolean {
@@ -91,7 +75,7 @@ function isFile(url: string): boolean {
 }
 
 /** @param isData Data has no imports, and can be large, so it is only hashed. */
-function contentsOf(url: string, isData: boolean): Contents | undefined {
+function contentsOf(url: string, isData: boolean): { code: string; digest: string } | undefined {
   const hash = createHash("sha256");
   const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
   const kept: Buffer[] = [];
@@ -108,7 +92,7 @@ function contentsOf(url: string, isData: boolean): Contents | undefined {
     if (descriptor !== undefined) closeSync(descriptor);
   }
   return {
-    code: Buffer.concat(kept).toString().replace(TYPE_IMPORT, ""),
+    code: Buffer.concat(kept).toString(),
     digest: hash.digest("base64url").slice(0, DIGEST_LENGTH),
   };
 }

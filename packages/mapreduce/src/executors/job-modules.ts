@@ -95,7 +95,7 @@ export class JobModules {
   }
 }
 
-export function hasPreload(): boolean {
+function hasPreload(): boolean {
   return PRELOAD_FLAG.test([...process.execArgv, process.env["NODE_OPTIONS"]].join(" "));
 }
 

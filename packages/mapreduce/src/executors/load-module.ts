@@ -4,7 +4,6 @@ import { fileURLToPath } from "node:url";
 import { importModule } from "@quorate/runtime/command-line/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { MapReduceError } from "../mapreduce-error.ts";
-import { withTypeScriptImports } from "./typescript-imports.ts";
 
 /**
  * Imports a job's module, which may be written in TypeScript.
@@ -13,7 +12,7 @@ import { withTypeScriptImports } from "./typescript-imports.ts";
  */
 export async function loadModule(url: string): Promise<unknown> {
   try {
-    return await withTypeScriptImports(url, () => importModule(url, () => import("jiti")));
+    return await importModule(url, () => import("jiti"));
   } catch (error) {
     if (error instanceof MapReduceError) throw error;
     const path = url.startsWith("file:") ? fileURLToPath(url) : url;

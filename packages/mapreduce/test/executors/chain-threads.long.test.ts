@@ -12,6 +12,9 @@ const FILES = {
   "counter.mjs": COUNTER,
   "package.json": '{ "type": "module" }',
   "typed.ts": `export type Count = number; ${COUNTER}`,
+  // Counts its evaluations in all threads.
+  "noisy.ts": `import { appendFileSync, statSync } from "node:fs";
+    appendFileSync("runs", "x"); export const count = (): number => statSync("runs").size;`,
   "enum.ts": "export enum Step { One = 1 }",
   "script.ts": 'export class Db {} export const url = ""; throw new Error("it ran");',
   "paths.ts": "export const here = () => __dirname;",
@@ -91,22 +94,35 @@ it.each([
 });
 
 it.each([
-  ["nothing else", 1, ""],
-  ["an enum", 3, 'import { Step } from "./enum.js"; Step.One;'],
-  ["an unmarked type import", 3, 'import { Count } from "./typed.js";'],
-  ["an inline type import", 3, 'import { type Db } from "./script.js";'],
-  ["values as types", 3, 'import { Db, url } from "./script.js"; let all: [Db, typeof url];'],
-  ["a name in a comment", 3, 'import { Db as DB, url } from "./script.js"; let db: DB; /* url */'],
-  ["__dirname", 3, 'import { here } from "./paths.js"; here();'],
-  ["import()", 3, 'await import("./enum.js");'],
-  ["a compiled default export", 3, 'import one from "counter/compiled.js"; one();'],
-])("TypeScript can import ./x.ts as ./x.js and use %s (threads: %i)", async (_, threads, code) => {
+  ["nothing else", ""],
+  ["an enum", 'import { Step } from "./enum.js"; Step.One;'],
+  ["an unmarked type import", 'import { Count } from "./typed.js";'],
+  ["an inline type import", 'import { type Db } from "./script.js";'],
+  ["values as types", 'import { Db, url } from "./script.js"; let all: [Db, typeof url];'],
+  ["a name in a comment", 'import { Db as DB, url } from "./script.js"; let db: DB; /* url */'],
+  ["__dirname", 'import { here } from "./paths.js"; here();'],
+  ["import()", 'await import("./enum.js");'],
+  ["import.meta", 'if (!import.meta.dirname || !import.meta.filename) throw Error("no path");'],
+  ["using", "{ using _ = null; await using __ = null; }"],
+  ["a compiled default export", 'import one from "counter/compiled.js"; one();'],
+])("TypeScript can import ./x.ts as ./x.js and use %s", async (_, code) => {
   const line = await runChain(`import { count } from "./typed.js"; ${code}`, [], "", {
     job: "job.ts",
   });
   expect(line.match(/count=\d+/g)).toEqual(["count=1", "count=1", "count=1"]);
-  expect(new Set(line.match(/thread=\d+/g)).size).toBe(threads);
 });
+
+it.each([
+  ["./noisy.ts", 1],
+  ["./noisy.js", 3],
+])(
+  "TypeScript that imports %s runs once to plan and once per step (threads: %i)",
+  async (path, threads) => {
+    const line = await runChain(`import { count } from "${path}";`, [], "", { job: "job.ts" });
+    expect(line.match(/count=\d+/g)).toEqual(["count=2", "count=3", "count=4"]);
+    expect(new Set(line.match(/thread=\d+/g)).size).toBe(threads);
+  },
+);
 
 it("a changed built-in does not reach the next step if reuseThreads is false", async () => {
   const code = "const count = () => (Math.calls = (Math.calls ?? 0) + 1);";
