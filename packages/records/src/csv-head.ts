@@ -152,11 +152,8 @@ function parseHead(head: Buffer, extent: Extent, options: CsvHeadOptions): CsvHe
   const from = excel ? Buffer.byteLength(excel[0]) : 0;
   const layout = { head, extent, lineEnd, from, skipRows: skipRows ?? 0, quoting, escape };
   const parsed = new Map<string, HeadRows>();
-  const rowsBy = (delimiter: string): HeadRows => {
-    const rows = parsed.get(delimiter) ?? new HeadRows(layout, delimiter);
-    parsed.set(delimiter, rows);
-    return rows;
-  };
+  const rowsBy = (delimiter: string): HeadRows =>
+    parsed.getOrInsertComputed(delimiter, () => new HeadRows(layout, delimiter));
   const known = options.delimiter ?? excel?.[1];
   const hints: Hints = {
     hasNoTitles: !header || skipRows !== undefined,

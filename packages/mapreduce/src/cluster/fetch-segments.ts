@@ -76,9 +76,7 @@ export async function fetchSegments(
       else missing.push(attempt);
       continue;
     }
-    const others = mapsByWorker.get(holder);
-    if (others) others.push(attempt);
-    else mapsByWorker.set(holder, [attempt]);
+    mapsByWorker.getOrInsert(holder, []).push(attempt);
   }
   const waiting = [...mapsByWorker];
   const failures: unknown[] = [];

@@ -15,8 +15,8 @@ export class LiveWorkers {
   }
 
   onGone(worker: string, listener: () => void): () => void {
-    const listeners = this.#listeners.get(worker) ?? new Set();
-    this.#listeners.set(worker, listeners.add(listener));
+    const listeners = this.#listeners.getOrInsert(worker, new Set());
+    listeners.add(listener);
     return () => {
       listeners.delete(listener);
       if (listeners.size === 0) this.#listeners.delete(worker);

@@ -2,6 +2,7 @@ import type { Clock } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options/internal";
 import type { TransportStream } from "@quorate/transport";
 import type { Disk } from "../disk/disk.ts";
+import { openedFile } from "../disk/opened-file.ts";
 import { type AttemptId, attemptName } from "../tracker/index.ts";
 import { SEGMENTS_REQUEST } from "./message-rules.ts";
 import type { SegmentsHeader, SegmentsRequest, SentSegment } from "./protocol.ts";
@@ -103,17 +104,12 @@ export class MapOutputs {
     stream: TransportStream,
     { file, position, bytes }: CheckedSegment,
   ): Promise<void> {
-    const reader = this.#disk.open(file);
-    try {
-      for (let at = 0; at < bytes; at += CHUNK_BYTES) {
-        // The transport takes ownership of each chunk, so the buffer cannot be reused.
-        const chunk = new Uint8Array(Math.min(CHUNK_BYTES, bytes - at));
-        if (reader.read(chunk, position + at) < chunk.length)
-          throw new Error(`${file} is truncated`);
-        await this.#write(stream, chunk);
-      }
-    } finally {
-      reader.close();
+    using reader = openedFile(this.#disk.open(file));
+    for (let at = 0; at < bytes; at += CHUNK_BYTES) {
+      // The transport takes ownership of each chunk, so the buffer cannot be reused.
+      const chunk = new Uint8Array(Math.min(CHUNK_BYTES, bytes - at));
+      if (reader.read(chunk, position + at) < chunk.length) throw new Error(`${file} is truncated`);
+      await this.#write(stream, chunk);
     }
   }
 

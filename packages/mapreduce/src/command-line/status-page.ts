@@ -49,8 +49,7 @@ export class StatusPage implements AsyncDisposable {
 
   show(progress: JobProgress): void {
     const phase = phaseName(progress);
-    const startedAtMs = this.#startedAtMs.get(phase) ?? progress.elapsedMs;
-    this.#startedAtMs.set(phase, startedAtMs);
+    const startedAtMs = this.#startedAtMs.getOrInsert(phase, progress.elapsedMs);
     const words = describeProgress(progress, progress.elapsedMs - startedAtMs);
     this.#phases.set(phase, { phase, share: shareDone(progress), words });
   }

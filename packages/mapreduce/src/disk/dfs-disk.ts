@@ -92,10 +92,8 @@ export const dfsDisk: {
 /** Returns a tree for one search. It requests a path's type once, or takes it from a listing. */
 export function dfsTree(): FileTree {
   const types = new Map<string, Status["type"] | undefined>();
-  const typeOf = (path: string): Status["type"] | undefined => {
-    if (!types.has(path)) types.set(path, statusOf(inDfs(path)!)?.type);
-    return types.get(path);
-  };
+  const typeOf = (path: string): Status["type"] | undefined =>
+    types.getOrInsertComputed(path, () => statusOf(inDfs(path)!)?.type);
   return {
     exists: (path) => typeOf(path) !== undefined,
     isDirectory: (path) => typeOf(path) === "DIRECTORY",

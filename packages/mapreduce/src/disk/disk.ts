@@ -77,3 +77,15 @@ export interface FileIdentity {
   readonly number: number;
   readonly modifiedAtMs: number;
 }
+
+/** Creates a file with durable contents. The caller must still sync its directory. */
+export function writeSynced(disk: Disk, path: string, text: string): void {
+  const file = disk.create(path);
+  // With `using`, a disk that also fails the close would throw a `SuppressedError` without a code.
+  try {
+    file.append(Buffer.from(text));
+    file.sync();
+  } finally {
+    file.close();
+  }
+}

@@ -7,13 +7,14 @@ export interface OpenedFile extends RandomAccess {
   from(start: number, end?: number): ByteSource;
 }
 
-export interface ClosableFile extends OpenedFile, DiskReader {}
+export interface ClosableFile extends OpenedFile, DiskReader, Disposable {}
 
 /** Wraps a stream, such as standard input. It has no random access: call only `from(0)`, once. */
 export function streamedFile(stream: AsyncIterable<Uint8Array>): OpenedFile {
   return { size: 0, read: () => 0, from: () => chunkSource(stream) };
 }
 
+/** Adds streaming, and disposal for `using`, which a custom `Disk` need not implement. */
 export function openedFile(reader: DiskReader): ClosableFile {
   return {
     size: reader.size,
@@ -33,6 +34,7 @@ export function openedFile(reader: DiskReader): ClosableFile {
       };
     },
     close: () => reader.close(),
+    [Symbol.dispose]: () => reader.close(),
   };
 }
 

@@ -135,8 +135,8 @@ class SystemReader extends SystemHandle implements DiskReader {
 }
 
 function identityOf({ dev, ino, mtimeMs }: Stats): FileIdentity {
-  if (!volumes.has(dev)) volumes.set(dev, `${hostname()}:${dev}`);
-  return { volume: volumes.get(dev)!, number: ino, modifiedAtMs: mtimeMs };
+  const volume = volumes.getOrInsertComputed(dev, () => `${hostname()}:${dev}`);
+  return { volume, number: ino, modifiedAtMs: mtimeMs };
 }
 
 function isMountPoint(path: string): boolean {

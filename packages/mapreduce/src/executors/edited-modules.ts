@@ -14,8 +14,7 @@ const firstDigests = new Map<string, string>();
  */
 export function rejectEditedModules(entry: string): void {
   for (const { location, digest } of jobFiles(entry).values()) {
-    if (!firstDigests.has(location)) firstDigests.set(location, digest);
-    if (firstDigests.get(location) === digest) continue;
+    if (firstDigests.getOrInsert(location, digest) === digest) continue;
     throw new MapReduceError(
       "invalid-job",
       `${fileURLToPath(location)} has changed since this process loaded it, so the old code ` +

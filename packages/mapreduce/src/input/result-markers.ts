@@ -46,12 +46,8 @@ function markerOf(storage: Storage, directory: string): string {
   const path = `${directory}/${SUCCESS_NAME}`;
   try {
     if (!storage.tree.exists(path)) return "";
-    const file = storage.open(path);
-    try {
-      return JSON.stringify([storage.versionOf(path, file)]);
-    } finally {
-      file.close();
-    }
+    using file = storage.open(path);
+    return JSON.stringify([storage.versionOf(path, file)]);
   } catch (error) {
     if (error instanceof FileSystemError) return "";
     throw error;

@@ -2,7 +2,7 @@ import { dirname, join, resolve } from "node:path";
 import { filesBelow } from "../disk/files-below.ts";
 import { rejectForeignFiles } from "../result/foreign-files.ts";
 import { isHiddenFileName } from "@quorate/records/internal";
-import type { Disk } from "../disk/disk.ts";
+import { type Disk, writeSynced } from "../disk/disk.ts";
 import { rejectUrl } from "../disk/local-path.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
@@ -261,13 +261,7 @@ export class OutputCommitter {
   #writeMarker(name: string, text: string): void {
     const temporary = join(this.#attempts, name);
     this.#disk.remove(temporary);
-    const file = this.#disk.create(temporary);
-    try {
-      file.append(Buffer.from(text));
-      file.sync();
-    } finally {
-      file.close();
-    }
+    writeSynced(this.#disk, temporary, text);
     this.#disk.rename(temporary, join(this.#staging, name));
     this.#disk.syncDirectory(this.#staging);
   }

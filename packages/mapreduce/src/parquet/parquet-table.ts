@@ -43,7 +43,7 @@ export async function parquetTable(
   const idOf = columnIds(stored);
   const names = new Map<string, string>();
   for (const name of [...stored.flat(), ...partitions.flatMap((each) => [...each.keys()])]) {
-    if (!names.has(idOf(name))) names.set(idOf(name), name);
+    names.getOrInsert(idOf(name), name);
   }
   const all = [...names.values()];
   const needed = files.length > 0 && selected ? select(all, selected) : all;

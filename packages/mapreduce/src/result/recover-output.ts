@@ -1,6 +1,7 @@
 import { join, resolve } from "node:path";
 import { FileSystemError } from "@quorate/runtime";
-import type { Disk } from "../disk/disk.ts";
+import { type Disk, writeSynced } from "../disk/disk.ts";
+import { openedFile } from "../disk/opened-file.ts";
 import {
   JOB_ID,
   jobMarkerName,
@@ -31,13 +32,7 @@ export function recoverOutput(disk: Disk, output: string): void {
 export function writeIntent(disk: Disk, names: OutputNames, job: string): void {
   const draft = names.draft(job);
   disk.remove(draft);
-  const file = disk.create(draft);
-  try {
-    file.append(Buffer.from(JSON.stringify({ job })));
-    file.sync();
-  } finally {
-    file.close();
-  }
+  writeSynced(disk, draft, JSON.stringify({ job }));
   disk.rename(draft, names.intent);
   disk.syncDirectory(names.parent);
 }
@@ -121,14 +116,10 @@ function parseJobId(text: string): string | undefined {
 function readIfExists(disk: Disk, path: string): string | undefined {
   if (!disk.exists(path)) return undefined;
   try {
-    const file = disk.open(path);
-    try {
-      const bytes = Buffer.alloc(file.size);
-      file.read(bytes, 0);
-      return bytes.toString();
-    } finally {
-      file.close();
-    }
+    using file = openedFile(disk.open(path));
+    const bytes = Buffer.alloc(file.size);
+    file.read(bytes, 0);
+    return bytes.toString();
   } catch (error) {
     // Another process removed the file after the check above.
     if (error instanceof FileSystemError && error.code === "not-found") return undefined;

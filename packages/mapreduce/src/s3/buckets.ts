@@ -39,9 +39,9 @@ export function bucketNamed(
 ): S3Bucket {
   const settings = JSON.stringify(env);
   if (clients.settings !== settings) clients = { settings, buckets: new Map() };
-  const bucket =
-    clients.buckets.get(name) ??
-    new S3Bucket(bucketIn(env, name, loadSdk), systemClock, systemRandom);
-  clients.buckets.set(name, bucket);
+  const bucket = clients.buckets.getOrInsertComputed(
+    name,
+    () => new S3Bucket(bucketIn(env, name, loadSdk), systemClock, systemRandom),
+  );
   return bucket.until(signal);
 }

@@ -93,9 +93,8 @@ export class BucketListing {
   #add(path: string): void {
     const slash = path.lastIndexOf("/");
     const directory = path.slice(0, slash);
-    const names = this.#directories.get(directory) ?? new Set();
     if (!this.#directories.has(directory)) this.#add(directory);
-    this.#directories.set(directory, names.add(path.slice(slash + 1)));
+    this.#directories.getOrInsert(directory, new Set()).add(path.slice(slash + 1));
   }
 
   #missing(path: string): never {

@@ -62,6 +62,10 @@ export function s3File(
     yield first;
     yield* streamRange(bucket, path.key, { etag, start: start + first.length, end });
   }
+  const close = (): void => {
+    caller?.removeEventListener("abort", abort);
+    abort();
+  };
   return {
     size,
     prefetch,
@@ -73,9 +77,7 @@ export function s3File(
       into.set(bytes.length === end - start ? bytes : blockingRead(path, { etag, start, end }));
       return end - start;
     },
-    close() {
-      caller?.removeEventListener("abort", abort);
-      abort();
-    },
+    close,
+    [Symbol.dispose]: close,
   };
 }

@@ -74,15 +74,11 @@ async function filesBelow(directory: string): Promise<string[]> {
 
 async function readPart(path: string, start: number, length: number): Promise<Uint8Array> {
   const bytes = Buffer.allocUnsafeSlow(length);
-  const file = await open(path);
-  try {
-    for (let at = 0; at < length;) {
-      const { bytesRead } = await file.read(bytes, at, length - at, start + at);
-      if (bytesRead === 0) throw new Error(`${path} was truncated while it was being uploaded`);
-      at += bytesRead;
-    }
-    return bytes;
-  } finally {
-    await file.close();
+  await using file = await open(path);
+  for (let at = 0; at < length;) {
+    const { bytesRead } = await file.read(bytes, at, length - at, start + at);
+    if (bytesRead === 0) throw new Error(`${path} was truncated while it was being uploaded`);
+    at += bytesRead;
   }
+  return bytes;
 }

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { ByteSink } from "../codec/bytes.ts";
 import { type Disk, type DiskWriter, PRIVATE_MODE } from "../disk/disk.ts";
+import { openedFile } from "../disk/opened-file.ts";
 
 /** Bytes of one key's values that stay in memory. The rest is spilled to a file. */
 const SPOOL_BYTES = 32 * 1_024 * 1_024;
@@ -75,17 +76,13 @@ export class GroupSpool {
 
   *#spilledValues(): Iterable<Uint8Array> {
     if (!this.#writer) return;
-    const reader = this.#disk.open(this.#file);
-    try {
-      let position = 0;
-      for (const length of this.#pieces) {
-        const bytes = new Uint8Array(length);
-        reader.read(bytes, position);
-        position += length;
-        yield* valuesIn(bytes, length);
-      }
-    } finally {
-      reader.close();
+    using reader = openedFile(this.#disk.open(this.#file));
+    let position = 0;
+    for (const length of this.#pieces) {
+      const bytes = new Uint8Array(length);
+      reader.read(bytes, position);
+      position += length;
+      yield* valuesIn(bytes, length);
     }
   }
 }

@@ -17,8 +17,10 @@ export function reserveMemory(pages: number): PagedMemory {
 
 /** Returns the exports of a new instance of the base64-encoded program. */
 export function instantiate(code: string, memory: PagedMemory, imports: Imports): unknown {
-  const module = modules.get(code) ?? new webAssembly.Module(Buffer.from(code, "base64"));
-  modules.set(code, module);
+  const module = modules.getOrInsertComputed(
+    code,
+    () => new webAssembly.Module(Buffer.from(code, "base64")),
+  );
   return new webAssembly.Instance(module, { ...imports, env: { memory } }).exports;
 }
 

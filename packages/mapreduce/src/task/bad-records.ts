@@ -5,7 +5,7 @@ import { MapReduceError, type RecordLocation } from "../mapreduce-error.ts";
 import { s3PathOf } from "../s3/buckets.ts";
 import type { BadRecord } from "../task-report.ts";
 import { mapFailure } from "./task-error.ts";
-import type { Disk } from "../disk/disk.ts";
+import { type Disk, writeSynced } from "../disk/disk.ts";
 import type { OutputCommitter } from "../output/committer.ts";
 
 /** The number of bytes retained from the start of each bad record. */
@@ -100,13 +100,8 @@ export function commitBadRecords(
 ): number {
   if (badRecords.length === 0) return tasks;
   const id = { task: tasks, attempt: 0 };
-  const file = disk.create(`${committer.makeAttemptDirectory(id)}/_bad-records.jsonl`);
-  try {
-    file.append(Buffer.from(badRecords.map((each) => `${JSON.stringify(each)}\n`).join("")));
-    file.sync();
-  } finally {
-    file.close();
-  }
+  const lines = badRecords.map((each) => `${JSON.stringify(each)}\n`);
+  writeSynced(disk, `${committer.makeAttemptDirectory(id)}/_bad-records.jsonl`, lines.join(""));
   committer.commitTask(id);
   return tasks + 1;
 }

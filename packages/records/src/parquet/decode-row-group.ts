@@ -73,7 +73,7 @@ function chunksByColumn(group: RowGroup): Map<string | undefined, ColumnMetaData
   for (const { meta_data: chunk, file_path: otherFile } of group.columns) {
     if (!chunk || otherFile) continue;
     const [name] = chunk.path_in_schema;
-    chunks.set(name, [...(chunks.get(name) ?? []), chunk]);
+    chunks.getOrInsert(name, []).push(chunk);
   }
   return chunks;
 }
