@@ -5,8 +5,7 @@ import { createDecoder, DecodingSource } from "./decoding.ts";
 import { jsonArrayText } from "./json/json-array.ts";
 import { type Arrival, IncompleteHead, Lookahead } from "./lookahead.ts";
 import { validate } from "./records-error.ts";
-import { smallGzip } from "./small-gzip.ts";
-import { type Compression, compressionOf, unpacked } from "./unpack.ts";
+import { type Compression, compressionOf, smallGzip, unpacked } from "./unpack.ts";
 
 export interface TextOptions {
   /**

@@ -2,6 +2,7 @@ import { pipeline, Readable, type Transform } from "node:stream";
 import * as zlib from "node:zlib";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { type ByteSource, chunksOf, chunkSource } from "./byte-source.ts";
+import type { Lookahead } from "./lookahead.ts";
 import { RecordsError } from "./records-error.ts";
 import { ZstdFrames } from "./zstd-frames.ts";
 
@@ -16,6 +17,7 @@ export function compressionOf(head: Uint8Array): Compression {
 }
 
 const CHUNK_BYTES = 256 * 1_024;
+const MAX_SMALL_TEXT_BYTES = 2 ** 20;
 
 /**
  * Decompresses a source, including all of its gzip members or zstd frames.
@@ -62,4 +64,27 @@ async function* decompressZstd(compressed: AsyncGenerator<Uint8Array>): AsyncGen
   do {
     yield* throughStream(frames.frame(), zlib.createZstdDecompress({ chunkSize: CHUNK_BYTES }));
   } while (await frames.next());
+}
+
+/**
+ * Decompresses a gzip input that is completely buffered in one call, which costs a fraction of a
+ * stream. Returns undefined if it needs the stream: for a long text, or to locate an error.
+ */
+export function smallGzip(input: Lookahead): ByteSource | undefined {
+  if (!input.isAtEnd) return undefined;
+  let text: Buffer;
+  try {
+    text = zlib.gunzipSync(input.head, { maxOutputLength: MAX_SMALL_TEXT_BYTES });
+  } catch {
+    return undefined;
+  }
+  let position = 0;
+  return {
+    read(into) {
+      const count = text.copy(into, 0, position);
+      position += count;
+      return count;
+    },
+    close: () => input.close(),
+  };
 }

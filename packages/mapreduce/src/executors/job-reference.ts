@@ -3,8 +3,12 @@ import { KEEP_EXTERNAL } from "@quorate/runtime/package-files/internal";
 import { isChain, type Chain } from "../job/chain.ts";
 import { isJob, type Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
-import { rejectEditedModules } from "./edited-modules.ts";
-import { type JobVersion, loadRelease, requireVersion } from "./job-version.ts";
+import {
+  type JobVersion,
+  loadRelease,
+  rejectEditedModules,
+  requireVersion,
+} from "./job-version.ts";
 import { loadModule } from "./load-module.ts";
 
 /** Identifies a job as plain data. Code cannot be sent, so each worker loads the module. */

@@ -1,6 +1,6 @@
+import { existsSync, readFileSync } from "node:fs";
 import type { Job } from "../job/job.ts";
 import type { JobDriver } from "./job-driver.ts";
-import { peakRssBytes } from "./peak-rss.ts";
 import type { RunSettings } from "./run-options.ts";
 
 /** Statistics of a finished job. For a chain, they describe its last job; see `total`. */
@@ -125,4 +125,15 @@ export function resultOf(
 function skewOf(pairs: readonly number[]): number {
   const all = pairs.reduce((total, count) => total + count, 0);
   return all === 0 ? 1 : (Math.max(...pairs) * pairs.length) / all;
+}
+
+/**
+ * The peak resident memory of this process. On Linux, `ru_maxrss` inherits the value of the parent
+ * process even across `exec`, so this reads the high-water mark from /proc instead.
+ */
+export function peakRssBytes(): number {
+  const path = "/proc/self/status";
+  const status = existsSync(path) ? readFileSync(path, "utf8") : "";
+  const mark = /^VmHWM:\s*(\d+) kB$/m.exec(status)?.[1];
+  return 1_024 * (mark === undefined ? process.resourceUsage().maxRSS : Number(mark));
 }

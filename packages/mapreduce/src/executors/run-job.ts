@@ -1,12 +1,13 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type Clock, systemClock } from "@quorate/runtime";
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
+import { is, messageOf, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import { inDfs } from "../disk/dfs-disk.ts";
+import { type Disk, PRIVATE_MODE } from "../disk/disk.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import { type Chain, isChain } from "../job/chain.ts";
 import { isJob, type Job } from "../job/job.ts";
-import { validate } from "../mapreduce-error.ts";
+import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { type JobMetrics, jobMetrics } from "../observability/metrics.ts";
 import { copyToDfs, requireDfsOutput } from "../output/dfs-output.ts";
 import { copyToS3, requireS3Output } from "../output/s3-output.ts";
@@ -18,12 +19,11 @@ import { JOB } from "../observability/tracing.ts";
 import { type JobReference, type JobStep, jobOfStep, loadToPlan } from "./job-reference.ts";
 import { type JobResult, totalOf } from "./job-result.ts";
 import { currentVersion } from "./job-version.ts";
-import { removeLeftovers } from "./killed-runs.ts";
+import { leftByKilledRuns, newRunId, removeLeftovers } from "./killed-runs.ts";
 import { nextStep, stepsAfter } from "./next-step.ts";
 import { type RunOptions, type RunSettings, validated } from "./run-options.ts";
 import { checkOutput, runStep, type StepJob } from "./run-step.ts";
 import { RunThreads } from "./run-threads.ts";
-import { makeScratchDirectory } from "./scratch-directory.ts";
 
 /** Replaceable dependencies of `runJob`, for tests. */
 export interface RunDependencies {
@@ -214,4 +214,26 @@ async function runSteps(
     earlierBadRecords = badRecords;
     step = await nextStep(job as Chain, step, { counters: result.counters, output });
   }
+}
+
+/**
+ * Creates a run's private temporary directory. Also removes those of killed runs, which can be as
+ * large as their input.
+ *
+ * @throws {MapReduceError} `invalid-job` if the directory cannot be created.
+ */
+function makeScratchDirectory(disk: Disk, parent: string): string {
+  const directoryOf = (run: string): string => join(parent, `quorate-mapreduce-${run}`);
+  const directory = directoryOf(newRunId());
+  try {
+    disk.makeDirectory(parent);
+    disk.makeDirectory(directory, PRIVATE_MODE);
+  } catch (error) {
+    const message = `scratchDirectory ${parent} cannot be used: ${messageOf(error)}`;
+    throw new MapReduceError("invalid-job", `${message}; choose another directory`, {
+      cause: error,
+    });
+  }
+  removeLeftovers(disk, leftByKilledRuns(disk, parent, directoryOf));
+  return directory;
 }

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, it, onTestFinished } from "vitest";
-import { rejectEditedModules } from "../../src/executors/edited-modules.ts";
+import { rejectEditedModules } from "../../src/executors/job-version.ts";
 
 it.each([
   ['import { input } from "./config.ts";', true],

@@ -4,7 +4,7 @@ import { pathToFileURL } from "node:url";
 import { expect, it } from "vitest";
 
 const RUN = ["--conditions=@quorate/source"];
-const MODULE = pathToFileURL(join(import.meta.dirname, "../../src/executors/peak-rss.ts")).href;
+const MODULE = pathToFileURL(join(import.meta.dirname, "../../src/executors/job-result.ts")).href;
 
 it("excludes the parent process's memory", () => {
   const held = Buffer.alloc(400 * 2 ** 20, 1);
