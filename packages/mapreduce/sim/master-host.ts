@@ -105,7 +105,7 @@ export class MasterHost {
           heartbeatMs: 100,
           deadAfterMs: 1_500,
           withoutWorkersMs: 8_000,
-          tracker: { stalledMs: 8_000, speculation: { minMs: 300 } },
+          tracker: { stalledMs: 8_000, minBackupMs: 300 },
         },
         { transport, clock, journal: this.#checkedJournal(number), output: outputs },
       );

@@ -23,7 +23,6 @@ export type {
   JobOutcome,
   JobTotals,
   PhaseTotals,
-  SpeculationOptions,
   TrackerOptions,
   TrackerState,
 } from "../tracker/index.ts";

@@ -12,6 +12,8 @@ import { encodeWithLength, StreamReader } from "./stream-reader.ts";
 /** Maximum size of a request, which lists every map attempt to fetch. */
 const MAX_REQUEST_BYTES = 2 ** 26;
 const CHUNK_BYTES = 2 ** 18;
+/** The limit of concurrent fetches. Further ones are rejected, and their senders retry. */
+const MAX_SERVED = 64;
 
 interface Held {
   readonly attempt: AttemptId;
@@ -22,18 +24,14 @@ interface Held {
 export class MapOutputs {
   readonly #disk: Disk;
   readonly #clock: Clock;
-  readonly #limits: { readonly maxServed: number; readonly timeoutMs: number };
+  readonly #timeoutMs: number;
   readonly #held = new Map<string, Held>();
   #served = 0;
 
-  constructor(
-    disk: Disk,
-    clock: Clock,
-    limits: { readonly maxServed: number; readonly timeoutMs: number },
-  ) {
+  constructor(disk: Disk, clock: Clock, timeoutMs: number) {
     this.#disk = disk;
     this.#clock = clock;
-    this.#limits = limits;
+    this.#timeoutMs = timeoutMs;
   }
 
   get attempts(): readonly AttemptId[] {
@@ -68,10 +66,10 @@ export class MapOutputs {
     isHeld: (request: SegmentsRequest) => boolean,
     stream: TransportStream,
   ): Promise<void> {
-    if (this.#served >= this.#limits.maxServed) return stream.reset("overloaded");
+    if (this.#served >= MAX_SERVED) return stream.reset("overloaded");
     this.#served++;
     try {
-      const reader = new StreamReader(stream, this.#clock, this.#limits.timeoutMs);
+      const reader = new StreamReader(stream, this.#clock, this.#timeoutMs);
       const request = (await reader.readValue(
         MAX_REQUEST_BYTES,
         SEGMENTS_REQUEST,
@@ -113,11 +111,10 @@ export class MapOutputs {
     }
   }
 
-  /** Has a timeout, so that a reducer that stops reading cannot occupy a `maxServed` slot. */
+  /** Has a timeout, so that a reducer that stops reading does not count toward `MAX_SERVED`. */
   async #write(stream: TransportStream, chunk: Uint8Array): Promise<void> {
-    const { timeoutMs } = this.#limits;
-    const timeout = this.#clock.setTimer(timeoutMs, () => {
-      stream.reset(`the reducer read nothing for ${timeoutMs} ms`);
+    const timeout = this.#clock.setTimer(this.#timeoutMs, () => {
+      stream.reset(`the reducer read nothing for ${this.#timeoutMs} ms`);
     });
     try {
       await stream.write(chunk);

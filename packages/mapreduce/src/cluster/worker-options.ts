@@ -40,26 +40,22 @@ export interface WorkerOptions {
    * one stream window (1 MiB).
    *
    * @default 4
+   * @internal
    */
   readonly maxFetches?: number;
-  /**
-   * The number of fetches to serve concurrently. Further ones are rejected, and
-   * their senders retry.
-   *
-   * @default 64
-   */
-  readonly maxServed?: number;
   /**
    * The number of consecutive tries without progress after which a fetch is reported to the master
    * as failed. A retry resumes at the interrupted map task.
    *
    * @default 4
+   * @internal
    */
   readonly fetchAttempts?: number;
   /**
    * The initial delay between tries of a fetch, in ms. It doubles after each failure.
    *
    * @default 200
+   * @internal
    */
   readonly fetchRetryDelayMs?: number;
   /**
@@ -84,7 +80,6 @@ const RULES: OptionRules<WorkerOptions> = {
   memoryBytes: is.integer({ min: 1 }),
   heartbeatMs: is.positiveNumber,
   maxFetches: is.integer({ min: 1 }),
-  maxServed: is.integer({ min: 1 }),
   fetchAttempts: is.integer({ min: 1 }),
   fetchRetryDelayMs: is.positiveNumber,
   fetchTimeoutMs: POSITIVE_OR_INFINITY,
@@ -99,7 +94,6 @@ export function validatedWorker(options: WorkerOptions, node: string): WorkerSet
     memoryBytes: 256 * 2 ** 20,
     heartbeatMs: 1_000,
     maxFetches: 4,
-    maxServed: 64,
     fetchAttempts: 4,
     fetchRetryDelayMs: 200,
     fetchTimeoutMs: 10_000,

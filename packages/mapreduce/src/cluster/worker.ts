@@ -163,8 +163,7 @@ class ClusterWorker implements Worker {
     this.#transport = transport;
     this.#disk = disk;
     this.#clock = clock;
-    const { maxServed, fetchTimeoutMs: timeoutMs } = settings;
-    this.#outputs = new MapOutputs(disk, clock, { maxServed, timeoutMs });
+    this.#outputs = new MapOutputs(disk, clock, settings.fetchTimeoutMs);
     this.#attemptDependencies = {
       settings,
       transport,

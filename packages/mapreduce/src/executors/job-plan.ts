@@ -44,7 +44,7 @@ export async function planned(job: Job, settings: RunSettings): Promise<JobPlan>
   // Only `byRanges()` is an object. It needs a sample of the keys to choose the boundaries.
   const ranges =
     job.kind === "reduce" && typeof job.partition === "object" && reduces > 1
-      ? await sampledRanges(job, splits, job.partition.sampleRecords, settings)
+      ? await sampledRanges(job, splits, settings)
       : undefined;
   const { splitBytes = MAX_SPLIT_BYTES } = settings;
   const joined = joinedSplits(splits, tasks, splitBytes);

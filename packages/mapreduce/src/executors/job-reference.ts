@@ -15,7 +15,7 @@ import { loadModule } from "./load-module.ts";
 export interface JobReference {
   /** The module's URL; its default export is a job, a chain, or a function that returns one. */
   readonly module: string;
-  /** Absent if the module is not a file, or if a master of version 0.1.0 planned the step. */
+  /** Absent if the module is not a file, or if the step is from a journal of version 0.1.0. */
   readonly version?: JobVersion | undefined;
   readonly args?: object | undefined;
   readonly step: JobStep;

@@ -7,6 +7,7 @@ import { setUp } from "../task/task.ts";
 import type { SourceSplit } from "./joined-splits.ts";
 import type { RunSettings } from "./run-options.ts";
 
+const SAMPLE_RECORDS = 10_000;
 /** The maximum number of splits to sample. Each costs a seek. */
 const MAX_SPLITS = 100;
 /** Bounds the sample if `map` emits very many pairs. */
@@ -16,18 +17,17 @@ const MAX_KEYS_PER_RECORD = 10;
 export async function sampledRanges(
   job: ReduceJob,
   splits: readonly SourceSplit[],
-  sampleRecords: number,
   { partitions, maxRecordBytes, signal }: RunSettings,
 ): Promise<string[]> {
   const { side } = await setUp(job);
   const keys: Uint8Array[] = [];
-  const emitter = keyCollector(job, keys, MAX_KEYS_PER_RECORD * sampleRecords);
+  const emitter = keyCollector(job, keys, MAX_KEYS_PER_RECORD * SAMPLE_RECORDS);
   const context = { side, count: () => {} };
   const options = { maxRecordBytes, onTooLarge: () => {}, ...(signal && { signal }) };
   // Standard input cannot be read a second time.
   const readable = splits.filter(({ split }) => !split.once);
   const step = Math.max(1, readable.length / MAX_SPLITS);
-  const perSplit = Math.ceil((sampleRecords * step) / Math.max(1, readable.length));
+  const perSplit = Math.ceil((SAMPLE_RECORDS * step) / Math.max(1, readable.length));
   for (let at = 0; at < readable.length; at += step) {
     const { source, split } = readable[Math.floor(at)]!;
     const { input, map } = job.sources[source]!;

@@ -1,29 +1,19 @@
-import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { compareBytes } from "../codec/bytes.ts";
-import { MapReduceError, validate } from "../mapreduce-error.ts";
+import { MapReduceError } from "../mapreduce-error.ts";
 import { hashBytes, partitionOf } from "./hash.ts";
 import type { ReduceJob } from "./job.ts";
 
 /** Range partitioning: key ranges of similar size, estimated from a sample of the input. */
 export interface RangePartition {
   readonly kind: "ranges";
-  readonly sampleRecords: number;
 }
-
-interface RangeOptions {
-  /** Number of records to sample, at least 1. @default 10000 */
-  readonly sampleRecords?: number;
-}
-
-const RULES: OptionRules<RangeOptions> = { sampleRecords: is.integer({ min: 1 }) };
 
 /**
  * Partitions keys by range, so that the concatenated output parts are sorted. Before the job
- * starts, a sample from across the input is mapped to choose ranges of similar size.
+ * starts, about 10,000 records from across the input are mapped to choose ranges of similar size.
  */
-export function byRanges(options: RangeOptions = {}): RangePartition {
-  const { sampleRecords = 10_000 } = validate.options("byRanges", options, RULES);
-  return { kind: "ranges", sampleRecords };
+export function byRanges(): RangePartition {
+  return { kind: "ranges" };
 }
 
 /**

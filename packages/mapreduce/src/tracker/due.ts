@@ -3,6 +3,13 @@ import type { BackUp, AttemptFailed } from "./tracker-input.ts";
 import type { TrackerSettings } from "./tracker-options.ts";
 import type { Phase, TaskState, TrackerState } from "./tracker-state.ts";
 
+/** The fraction of a phase's tasks that must be completed before any gets a backup. */
+const MIN_COMPLETED_SHARE = 0.75;
+/** A task gets a backup when it has run this many times as long as the median completed task. */
+const SLOWNESS_FACTOR = 2;
+/** The fraction of a phase's tasks that may have a backup concurrently. One task always may. */
+const MAX_BACKUP_SHARE = 0.1;
+
 /** Returns a failure for each attempt that has made no progress for `stalledMs`. */
 export function stalled(
   state: TrackerState,
@@ -32,14 +39,14 @@ export function stalled(
  * no task is idle, most are completed, and it has run much longer than their median.
  */
 export function slow(state: TrackerState, settings: TrackerSettings, nowMs: number): BackUp[] {
-  const { speculation } = settings;
+  const { speculation, minBackupMs } = settings;
   const phase = state.maps.completed < state.maps.tasks.length ? state.maps : state.reduces;
   if (!speculation || phase.idle.length > 0) return [];
-  const { afterShare, slowerThan, minMs, maxShare } = speculation;
   const { length } = phase.tasks;
-  if (phase.completed < Math.max(1, Math.floor(afterShare * length))) return [];
-  const thresholdMs = Math.max(minMs, slowerThan * medianMs(phase));
-  let left = Math.max(1, Math.floor(maxShare * length)) - phase.tasks.filter(isBackedUp).length;
+  if (phase.completed < Math.max(1, Math.floor(MIN_COMPLETED_SHARE * length))) return [];
+  const thresholdMs = Math.max(minBackupMs, SLOWNESS_FACTOR * medianMs(phase));
+  const maxBackups = Math.max(1, Math.floor(MAX_BACKUP_SHARE * length));
+  let left = maxBackups - phase.tasks.filter(isBackedUp).length;
   const inputs: BackUp[] = [];
   for (const [task, each] of phase.tasks.entries()) {
     if (left <= 0) break;

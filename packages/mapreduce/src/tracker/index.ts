@@ -11,5 +11,5 @@ export type { JobTotals, PhaseTotals } from "./totals.ts";
 export { type TrackedJob, Tracker } from "./tracker.ts";
 export type * from "./tracker-effect.ts";
 export type * from "./tracker-input.ts";
-export type { SpeculationOptions, TrackerOptions } from "./tracker-options.ts";
+export type { TrackerOptions } from "./tracker-options.ts";
 export type { JobOutcome, TrackerState } from "./tracker-state.ts";

@@ -22,6 +22,7 @@ export interface TrackerOptions {
    * counts toward `maxLostWorkers`.
    *
    * @default 3
+   * @internal
    */
   readonly maxFetchFailures?: number;
   /**
@@ -31,92 +32,46 @@ export interface TrackerOptions {
    */
   readonly stalledMs?: number;
   /**
-   * Options for backup attempts of slow tasks near the end of a phase. `false` disables them.
+   * Whether a slow task near the end of a phase gets a backup attempt (MapReduce paper, §3.6).
    *
-   * @default {}
+   * @default true
    */
-  readonly speculation?: SpeculationOptions | false;
-}
-
-/**
- * The conditions for a backup attempt (MapReduce paper, §3.6). A task has at most one at a time.
- */
-export interface SpeculationOptions {
+  readonly speculation?: boolean;
   /**
-   * The fraction of a phase's tasks that must be completed, from 0 to 1. At least one must be.
-   *
-   * @default 0.75
-   */
-  readonly afterShare?: number;
-  /**
-   * The task must have run this many times longer than the median completed task. Must exceed 1.
-   *
-   * @default 2
-   */
-  readonly slowerThan?: number;
-  /**
-   * The minimum time that the task must have run, in ms.
+   * The minimum time that a task must have run before it gets a backup, in ms.
    *
    * @default 1_000
+   * @internal
    */
-  readonly minMs?: number;
-  /**
-   * The fraction of a phase's tasks that may have a backup concurrently, from 0 to 1. One
-   * task always may.
-   *
-   * @default 0.1
-   */
-  readonly maxShare?: number;
+  readonly minBackupMs?: number;
 }
 
 /** `TrackerOptions` with all defaults applied. */
-export interface TrackerSettings {
-  readonly maxAttempts: number;
-  readonly maxLostWorkers: number;
-  readonly maxFetchFailures: number;
-  readonly stalledMs: number;
-  readonly speculation: Required<SpeculationOptions> | false;
-}
+export type TrackerSettings = Required<TrackerOptions>;
 
 export const POSITIVE_OR_INFINITY: Rule = {
   expected: "a number greater than 0",
   accepts: (value) => typeof value === "number" && value > 0,
 };
 
-const SPECULATION = is.options<SpeculationOptions>({
-  afterShare: is.number({ min: 0, max: 1 }),
-  slowerThan: {
-    expected: "a number greater than 1",
-    accepts: (value) => typeof value === "number" && value > 1,
-  },
-  minMs: is.number({ min: 0, max: Infinity }),
-  maxShare: is.number({ min: 0, max: 1 }),
-});
-
 const RULES: OptionRules<TrackerOptions> = {
   maxAttempts: is.integer({ min: 1 }),
   maxLostWorkers: is.integer({ min: 1 }),
   maxFetchFailures: is.integer({ min: 1 }),
   stalledMs: POSITIVE_OR_INFINITY,
-  speculation: is.either(is.boolean, SPECULATION),
+  speculation: is.boolean,
+  minBackupMs: is.positiveNumber,
 };
 
 /** Validates the options and applies the defaults. Throws `invalid-job`. */
 export function validated(options: TrackerOptions): TrackerSettings {
-  const { speculation = {}, ...limits } = validate.options("tracker", options, RULES);
   return {
     maxAttempts: 4,
     maxLostWorkers: 16,
     maxFetchFailures: 3,
     stalledMs: 600_000,
-    ...limits,
-    speculation: speculation && validatedSpeculation(speculation),
+    speculation: true,
+    minBackupMs: 1_000,
+    ...validate.options("tracker", options, RULES),
   };
-}
-
-function validatedSpeculation(options: SpeculationOptions): Required<SpeculationOptions> {
-  // JavaScript callers may pass `true` for the defaults.
-  if (typeof options === "object") validate.argument("speculation", options, SPECULATION);
-  const { afterShare = 0.75, slowerThan = 2, minMs = 1_000, maxShare = 0.1 } = options;
-  return { afterShare, slowerThan, minMs, maxShare };
 }

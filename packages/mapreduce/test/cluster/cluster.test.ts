@@ -496,7 +496,7 @@ describe("invalid input to a cluster", () => {
   test.each([
     [{ heartbeatMs: "100" }, 'heartbeatMs must be a finite number greater than 0, not "100"'],
     [{ job: undefined }, "job must be a non-empty string"],
-    [{ tracker: { speculation: { minMs: "1" } } }, "speculation.minMs must be"],
+    [{ tracker: { speculation: { minMs: 1 } } }, "speculation must be"],
     [{ plan: () => ({ splits: [] }) }, "the result of plan(0) must be a JobPlan"],
   ])("startMaster rejects %o", (options, message) =>
     withMachines(async (machines) => {

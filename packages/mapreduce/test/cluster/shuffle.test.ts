@@ -2,7 +2,7 @@ import { buffer } from "node:stream/consumers";
 import { crc32 } from "node:zlib";
 import { systemClock } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
-import { createMemoryNetwork, type Transport } from "@quorate/transport";
+import { createMemoryNetwork, type Transport, type TransportStream } from "@quorate/transport";
 import { describe, expect, test, vi } from "vitest";
 import {
   FetchError,
@@ -26,10 +26,7 @@ class TwoWorkers {
     from: new MemoryDisk(),
     to: new MemoryDisk(),
   };
-  readonly outputs: MapOutputs = new MapOutputs(this.disks.from, systemClock, {
-    maxServed: 2,
-    timeoutMs: 1_000,
-  });
+  readonly outputs: MapOutputs = new MapOutputs(this.disks.from, systemClock, 1_000);
   readonly #network = createMemoryNetwork();
   readonly alive: LiveWorkers = new LiveWorkers();
   #fetches = 0;
@@ -73,9 +70,20 @@ class TwoWorkers {
     return attempt;
   }
 
-  fetch(attempts: readonly AttemptId[], worker = "from#1", signal?: AbortSignal) {
+  fetch(
+    attempts: readonly AttemptId[],
+    worker = "from#1",
+    signal?: AbortSignal,
+    clock = systemClock,
+  ) {
     const settings = validatedWorker(
-      { masters: ["m"], directory: "/w", fetchRetryDelayMs: 1, fetchAttempts: 3 },
+      {
+        masters: ["m"],
+        directory: "/w",
+        fetchRetryDelayMs: 1,
+        fetchAttempts: 3,
+        fetchTimeoutMs: 9_000,
+      },
       "to",
     );
     const dependencies: FetchDependencies = {
@@ -83,10 +91,10 @@ class TwoWorkers {
       of: { job: "job", step: 0 },
       settings,
       transport: this.to,
-      clock: systemClock,
+      clock,
       disk: this.disks.to,
       alive: this.alive,
-      outputs: new MapOutputs(this.disks.to, systemClock, { maxServed: 1, timeoutMs: 1_000 }),
+      outputs: new MapOutputs(this.disks.to, systemClock, 1_000),
     };
     const sources = attempts.map((attempt) => ({ attempt, worker }));
     const end = signal ?? new AbortController().signal;
@@ -202,11 +210,25 @@ describe("section 3.1, step 5: a reduce worker reads the partition from the map 
       await expect(workers.fetch([attempt])).rejects.toMatchObject({ maps: [attempt] });
     }));
 
+  test("a fetch that receives nothing for fetchTimeoutMs is retried", () =>
+    withWorkers(async (workers) => {
+      const attempt = workers.add(0, [filled(10, 0)]);
+      const clock = new VirtualClock();
+      const first = Promise.withResolvers<TransportStream>();
+      const unsubscribe = workers.from.onStream(SEGMENTS, (_from, stream) => first.resolve(stream));
+      const fetched = workers.fetch([attempt], "from#1", undefined, clock);
+      await (await first.promise)[Symbol.asyncIterator]().next(); // The request gets no response.
+      unsubscribe();
+      workers.serve();
+      await clock.advance(9_500);
+      expect(workers.contents(await fetched)).toEqual([filled(10, 0)]);
+    }));
+
   test("the source resets a stream whose reducer has stopped reading", () =>
     withWorkers(async (workers) => {
       const maps = [workers.add(0, [new Uint8Array(3 * 2 ** 20)])];
       const clock = new VirtualClock();
-      const outputs = new MapOutputs(workers.disks.from, clock, { maxServed: 1, timeoutMs: 20 });
+      const outputs = new MapOutputs(workers.disks.from, clock, 20);
       outputs.add(maps[0]!, workers.outputs.segments(maps[0]!, PARTITION)!);
       const served = new Promise((resolve) => {
         workers.from.onStream(SEGMENTS, (_from, stream) =>

@@ -301,7 +301,7 @@ describe("section 3.6, backup tasks", () => {
 
 describe("SPARK-9899: one arbiter of the commit", () => {
   test("only the attempt that finishes first is committed", () => {
-    const job = new Tracked({ maps: [], reduces: 2 }, { speculation: { afterShare: 0.5 } });
+    const job = new Tracked({ maps: [], reduces: 2 });
     job.join("w1", 2);
     job.finish("r0.0 w1");
     job.commit("r0.0");
@@ -355,6 +355,4 @@ test("an out-of-range option throws invalid-job", () => {
     expect.objectContaining({ code: "invalid-job" }),
   );
   expect(() => new Tracked({ maps: [], reduces: 1 }, { stalledMs: 0 })).toThrow("stalledMs");
-  const speculation = { slowerThan: 1 };
-  expect(() => new Tracked({ maps: [], reduces: 1 }, { speculation })).toThrow("slowerThan");
 });
