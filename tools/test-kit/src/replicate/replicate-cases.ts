@@ -275,15 +275,14 @@ function versionCases(consensus: Consensus): void {
 }
 
 function lifecycleCases(consensus: Consensus): void {
-  test("all nodes adopt one initial state of any size, and warn if it is not their own", async () => {
-    const { start, done, warnings } = createLab(consensus, { log: { maxCommandBytes: 600_000 } });
+  test("all nodes adopt one initial state of any size, also if it is not their own", async () => {
+    const { start, done } = createLab(consensus, { log: { maxCommandBytes: 600_000 } });
     const nodes: Node[] = [];
     for (const address of PEERS) {
       nodes.push(await start(address, { state: { text: address.repeat(300_000) } }));
     }
     const texts = await done(Promise.all(nodes.map((node) => node.read((state) => state.text))));
     expect([new Set(texts).size, texts[0].length]).toEqual([1, 900_000]);
-    expect(warnings("QUORATE_STATE_DIFFERS")).toHaveLength(2);
   });
 
   test("a cluster forms although its nodes crashed before and during the first election", async () => {

@@ -18,7 +18,6 @@ import {
   type Timers,
   type TimerWrite,
 } from "../timers/timers.ts";
-import { warnAboutReturnedCollection } from "./warnings.ts";
 
 /** What the calls of one batch run on. */
 export interface BatchScope {
@@ -93,14 +92,13 @@ function run(scope: BatchScope, position: number, args: readonly unknown[]): Cal
       : TIMER_COMMANDS.get(name)?.(timerChangesOf(scope, effects), args[0] as string);
   // A timer has no caller, so its result is not copied.
   const fire = (view: object): void => void requireSynchronous(invoke(view), "an action");
-  const { threw, value, hasWrites, returnedCollection } = runAction(
+  const { threw, value, hasWrites } = runAction(
     scope.begin(),
     timer === undefined ? invoke : fire,
     scope.output,
     scope.keepResult,
   );
   effects.isFinished = true;
-  if (returnedCollection) warnAboutReturnedCollection(name, action!, returnedCollection);
   const timers = threw ? undefined : effects.changes?.commit();
   const events = threw ? undefined : effects.emitted?.all;
   return { threw, value, hasWrites, hasRun: true, timers, events };

@@ -51,8 +51,8 @@ export type ActionCalls<A> = {
 export interface Definition<State extends object, A extends Actions<State>> {
   /**
    * The state of a new cluster: an object, array, Map or Set. It is copied. Once the cluster has a
-   * state, only new top-level properties of an object are added to that. A new cluster adopts that of an arbitrary node, and a node with a
-   * different one emits the warning `QUORATE_STATE_DIFFERS`.
+   * state, only new top-level properties of an object are added to that. If the nodes of a new
+   * cluster have different values, all adopt that of an arbitrary one.
    */
   readonly state: State;
   /** The functions that change the state, which must be synchronous and have no other effect. */

@@ -16,7 +16,6 @@ import type { MemberHealth, RemoveOptions, RunningMember } from "../../member/me
 import { MEMBER_METRICS } from "../../member/metric-tables.ts";
 import type { WaitOptions } from "../../replicated-log.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
-import { explainTimers, warnAboutInitialState } from "../actions/warnings.ts";
 import { REPLICATE_METRICS } from "../api/metric-tables.ts";
 import type {
   FollowerLag,
@@ -163,7 +162,6 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
         this.#hub?.missedEvents();
         this.#running?.sender.replaced(transferId);
       },
-      initialStateIgnored: warnAboutInitialState,
       advanced: () => this.#readiness.notify(),
     });
     const peers = (): Peers => this.#running.peers;
@@ -405,7 +403,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
     return [
       ...this.#readiness.explain(),
       ...this.#running.peers.explain(),
-      ...explainTimers(this.#replica.timers),
+      ...this.#replica.timers.explain(),
       ...(this.#running.backups?.explain() ?? []),
     ];
   }

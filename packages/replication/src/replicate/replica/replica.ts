@@ -31,7 +31,6 @@ import {
 import { AppliedRound, type TimerArguments } from "../history/action-history.ts";
 import { FrozenState } from "../state/frozen-state.ts";
 import { adjustKeyCount } from "../state/object-facts.ts";
-import { encodeState } from "../state/state-codec.ts";
 import { setProperty } from "../state/value-kind.ts";
 import { applyWrites } from "../state/write-decoder.ts";
 import { type ScheduledCall, Timers } from "../timers/timers.ts";
@@ -71,8 +70,6 @@ export interface ReplicaObserver {
   changed(index: number, actions: readonly string[]): void;
   /** Called when a transfer has replaced the state, or without an ID when a snapshot has. */
   replaced(transferId?: string): void;
-  /** Called if the cluster's first state differs from this node's `state` option. */
-  initialStateIgnored(): void;
   /** Called after each run of entries, and after a restore. */
   advanced(): void;
 }
@@ -380,17 +377,12 @@ export class Replica implements StateMachine {
     if (received) this.#install(received, isCurrent);
   }
 
-  #install({ install, frames, values }: Received, isCurrent: boolean): void {
-    const { id, version, declared, keepsState, isRestored, timeMs, timersFrom } = install;
+  #install({ install, values }: Received, isCurrent: boolean): void {
+    const { id, version, declared, keepsState, isRestored, timeMs } = install;
     const progress = this.#progress;
     const [state, timers] = keepsState ? [this.#state, values[0]] : [values[0]!, values[1] ?? []];
     this.#state = state;
     if (timers) this.#timers = new Timers(this.#program, timers as ScheduledCall[]);
-    if (!isRestored && this.version === 0 && version === this.#program.version) {
-      const own = Buffer.concat([...encodeState(this.#program.state)]);
-      if (!own.equals(Buffer.concat(frames.slice(0, timersFrom).flat())))
-        this.#observer.initialStateIgnored();
-    }
     if (isRestored || this.version > 0) progress.lastChange = install.lastChange ?? id;
     if (install.history !== undefined) progress.history = install.history;
     Object.assign(progress, { version, declared }, isRestored && { isRestored });

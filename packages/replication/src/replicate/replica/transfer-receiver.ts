@@ -18,7 +18,6 @@ export interface Transfer {
 /** A transfer that is complete. */
 export interface Received {
   readonly install: Install;
-  readonly frames: readonly Uint8Array[][];
   /** The state and the timers, or whichever of them it has. */
   readonly values: readonly object[];
 }
@@ -68,7 +67,7 @@ export class TransferReceiver {
     const count = Number(!install.keepsState) + Number(install.timersFrom !== undefined);
     const values = this.#decoder.finish(frames, count);
     this.#open(install.hold ? { id, isHeld: true, parts: 0, frames: [] } : undefined);
-    return { install, frames, values };
+    return { install, values };
   }
 
   #open(transfer: Transfer | undefined): void {

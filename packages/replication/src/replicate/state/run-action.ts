@@ -1,5 +1,4 @@
 import { ReplicationError } from "../../replication-error.ts";
-import type { Collection } from "./collection-view.ts";
 import { QueryScope } from "./query-scope.ts";
 import type { Transaction } from "./transaction.ts";
 import { isObject } from "./value-kind.ts";
@@ -11,11 +10,6 @@ export interface ActionResult {
   /** The thrown value, or the result of `keepResult`. */
   readonly value: unknown;
   readonly hasWrites: boolean;
-  /**
-   * A copy of a whole Map or Set of the state that the action may have returned by accident, as the
-   * result of `set` or `add`. Copying it is expensive, so this can cause a warning.
-   */
-  readonly returnedCollection?: Collection | undefined;
 }
 
 let isActionRunning = false;
@@ -46,11 +40,8 @@ export function runAction(
   isActionRunning = true;
   try {
     const returned = requireSynchronous(action(transaction.root), "an action");
-    const mayBeAccident = transaction.mayBeResultOfWrite(returned);
-    const copy = keepResult && transaction.detach(returned);
-    const value = keepResult?.(copy);
-    const returnedCollection = mayBeAccident ? (copy as Collection | undefined) : undefined;
-    return { threw: false, value, hasWrites: transaction.commit(output), returnedCollection };
+    const value = keepResult?.(transaction.detach(returned));
+    return { threw: false, value, hasWrites: transaction.commit(output) };
   } catch (error) {
     const value = detachThrown(transaction, error);
     transaction.rollback();

@@ -75,6 +75,12 @@ export class Timers {
     return this.#earliest([...this.#actions.keys()])?.timer;
   }
 
+  /** Describes the timers that cannot run on this node, and those that have failed. */
+  explain(): string[] {
+    const { orphan } = this;
+    return [...(orphan ? [describeOrphan(orphan)] : []), ...this.failed.explain()];
+  }
+
   get(name: string): ScheduledCall | undefined {
     return this.#byName.get(name)?.timer;
   }
