@@ -18,7 +18,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "replicate() trusts the later of two clocks",
-      file: "packages/replication/src/replicate/readiness/agreed-time.ts",
+      file: "packages/replication/src/replicate/readiness/peers.ts",
       original: "? later : earlier;",
       planted: "? later : later;",
     },

@@ -1,4 +1,5 @@
 import { type File, type FileSystem, systemFileSystem } from "@quorate/runtime";
+import { openFile } from "@quorate/runtime/internal";
 import { is } from "@quorate/runtime/options/internal";
 import { SnapshotFile } from "../../driver/snapshot/snapshot-file.ts";
 import { MEMBER_DEPENDENCY_RULES } from "../../member/member-options.ts";
@@ -81,7 +82,7 @@ async function withVerified<Result>(
   path: string,
   use: (body: SnapshotFile) => Promise<Result>,
 ): Promise<Result> {
-  const file = await fileSystem.open(path, { readOnly: true });
+  await using file = await openFile(fileSystem, path, { readOnly: true });
   try {
     const body = await SnapshotFile.open(path, file);
     await body.verify();
@@ -89,8 +90,6 @@ async function withVerified<Result>(
   } catch (cause) {
     if (!(cause instanceof ReplicationError)) throw cause;
     throw corruptBackup(path, cause);
-  } finally {
-    await file.close();
   }
 }
 

@@ -4,7 +4,6 @@ import type { ReconfigurableNode } from "../../driver/reconfigurable-log.ts";
 import type { Program } from "../definition/definition.ts";
 import type { Replica } from "../replica/replica.ts";
 import { TIMER_COMMANDS } from "../timers/timer-control.ts";
-import { agreedTime, MAX_LOG_LEAD_MS, MAX_SKEW_MS } from "./agreed-time.ts";
 
 interface Parts {
   readonly program: Program;
@@ -55,6 +54,10 @@ const POLL_INTERVAL_MS = 1_000;
 const POLL_WAIT_MS = 250;
 /** A member that is silent for this long is considered down. */
 const SILENCE_MS = 5_000;
+/** A clock that is further from the others than this is reported and not used. */
+const MAX_SKEW_MS = 1_000;
+/** Slow responses cannot explain a larger gap between the time in the log and a clock. */
+const MAX_LOG_LEAD_MS = 15_000;
 
 /** The code and the clocks of the other running members. */
 export class Peers {
@@ -293,4 +296,18 @@ export class Peers {
 
 function decodeProfile(bytes: Uint8Array): Profile {
   return JSON.parse(Buffer.from(bytes).toString()) as Profile;
+}
+
+/**
+ * Chooses the time for a call: this node's own, unless that is far from the median of all clocks.
+ *
+ * Of two medians the earlier one counts, because a time that is too late cannot be taken back. The
+ * exception is a clock that is behind `logMs`, the latest time in the log.
+ */
+function agreedTime(ownMs: number, othersMs: readonly number[], logMs: number): number {
+  const sorted = [ownMs, ...othersMs].sort((a, b) => a - b);
+  const earlier = sorted[Math.floor((sorted.length - 1) / 2)]!;
+  const later = sorted[Math.floor(sorted.length / 2)]!;
+  const median = earlier < logMs - MAX_LOG_LEAD_MS ? later : earlier;
+  return Math.abs(ownMs - median) <= MAX_SKEW_MS ? ownMs : median;
 }

@@ -35,8 +35,7 @@ export class QueryTurns {
         }
       };
       if (!this.#isPaused) return this.#measure(turn);
-      const turns = this.#waiting.get(client) ?? new Set();
-      this.#waiting.set(client, turns.add(turn));
+      const turns = this.#waiting.getOrInsertComputed(client, () => new Set()).add(turn);
       signal.addEventListener("abort", () => turns.delete(turn) && turn(), { once: true });
     });
   }

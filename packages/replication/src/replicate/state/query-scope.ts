@@ -63,9 +63,11 @@ export class QueryScope implements DraftScope {
   }
 
   scan(parent: Draft): Scan {
-    const scanned = this.#scanned.get(parent) ?? { values: [], copies: [], indexed: 0 };
-    this.#scanned.set(parent, scanned);
-    const { values, copies } = scanned;
+    const { values, copies } = this.#scanned.getOrInsert(parent, {
+      values: [],
+      copies: [],
+      indexed: 0,
+    });
     let at = 0;
     return (value) => {
       if (at === copies.length) {

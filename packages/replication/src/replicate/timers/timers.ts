@@ -165,10 +165,7 @@ export class Timers {
   }
 
   #queue(queued: Queued): void {
-    const { action } = queued.timer;
-    const heap = this.#heaps.get(action) ?? new MinHeap(isBefore);
-    this.#heaps.set(action, heap);
-    heap.push(queued);
+    this.#heaps.getOrInsertComputed(queued.timer.action, () => new MinHeap(isBefore)).push(queued);
     this.#queued++;
   }
 }

@@ -83,8 +83,7 @@ export class Subscriptions {
   }
 
   add(subscription: Subscription): void {
-    const { topic } = subscription;
-    this.byTopic.set(topic, (this.byTopic.get(topic) ?? new Set<Subscription>()).add(subscription));
+    this.byTopic.getOrInsertComputed(subscription.topic, () => new Set()).add(subscription);
     this.#size++;
   }
 

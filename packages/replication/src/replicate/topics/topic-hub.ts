@@ -166,7 +166,7 @@ export class TopicHub {
 
   #follow(session: Session, topic: string): void {
     session.topics.add(topic);
-    this.#sessionsOf.set(topic, (this.#sessionsOf.get(topic) ?? new Set<Session>()).add(session));
+    this.#sessionsOf.getOrInsertComputed(topic, () => new Set()).add(session);
   }
 
   #unfollow(session: Session, topic: string): void {
