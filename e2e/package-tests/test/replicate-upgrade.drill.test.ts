@@ -5,8 +5,10 @@ import { freePort } from "@quorate/servers";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { bundleBoth, startProcess } from "./two-releases.ts";
 
-/** The commit of release 0.1.0. */
-const UNSUPPORTED_RELEASE = "2fda61ce";
+const UNSUPPORTED_RELEASES = [
+  { release: "0.1.0", commit: "2fda61ce" },
+  { release: "0.2.0", commit: "1b2d04f5" },
+];
 const NAMES = ["n1", "n2", "n3"];
 
 describe.each(["raft", "paxos"])(
@@ -48,30 +50,24 @@ describe.each(["raft", "paxos"])(
       await Promise.all(NAMES.map((_, at) => start(at, "old")));
       const client = await launch("old", { nodes: peers });
       await add(client);
-      return { nodes, client, start, stop, add, expectStatus, expectState };
+      return { nodes, client, launch, peers, start, stop, add, expectStatus, expectState };
     }
 
-    test("a rolling update halts while the old nodes serve, and can be rolled back", async () => {
-      const { nodes, client, start, stop, add, expectStatus, expectState } =
+    test("old and new nodes and clients serve each other, in a rolling update and its rollback", async () => {
+      const { nodes, client, launch, peers, start, stop, add, expectStatus, expectState } =
         await startOldCluster();
-      for (const at of [0, 1]) {
-        await stop(at);
-        await start(at, "new");
-        await expect
-          .poll(async () => (await nodes[at].call("explain")).join("\n"), SOON)
-          .toContain("Quorate 0.2.0 runs on");
-        await expectStatus(at, { isAlive: true, isCaughtUp: false });
-        await add(client);
-      }
+      const clients = [client, await launch("new", { nodes: peers })];
       await client.call("act", [["remind", "tea", 0]]);
       await expectStatus(2, { failedTimers: 1 });
-      for (const at of [0, 1]) {
-        await stop(at);
-        await start(at, "old");
-        await expectStatus(at, { isCaughtUp: true, failedTimers: 1, problems: [] });
-        await add(nodes[at]);
+      for (const release of ["new", "old"]) {
+        for (const at of nodes.keys()) {
+          await stop(at);
+          await start(at, release);
+          await expectStatus(at, { isCaughtUp: true, failedTimers: 1, problems: [] });
+          for (const caller of [...clients, ...nodes]) await add(caller);
+        }
+        await expectState([...clients, ...nodes], []);
       }
-      await expectState([client, ...nodes], []);
     });
 
     test("after a full stop, the state, a failed timer and an old client continue", async () => {
@@ -89,12 +85,12 @@ describe.each(["raft", "paxos"])(
   },
 );
 
-test(
-  "a node refuses members of 0.1.0 by name, and their data opens after a full stop",
+test.for(UNSUPPORTED_RELEASES)(
+  "a node refuses members of $release by name, and their data opens after a full stop",
   { timeout: 240_000 },
-  async () => {
+  async ({ commit }) => {
     const SOON = { timeout: 60_000, interval: 100 };
-    const scratch = await bundleBoth("upgrade-timers.mjs", UNSUPPORTED_RELEASE);
+    const scratch = await bundleBoth("upgrade-timers.mjs", commit);
     onTestFinished(() => rmSync(scratch, { recursive: true, force: true }));
     const peers = await Promise.all(NAMES.map(async () => `127.0.0.1:${await freePort()}`));
     const start = (release, at) =>

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { deserialize } from "node:v8";
 import { replicate } from "@quorate/raft";
 import { setLogger } from "@quorate/runtime";
+import { unsupportedRelease } from "@quorate/runtime/internal";
 import { createMemoryNetwork } from "@quorate/transport";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { first, PEERS, second } from "./0.2.0/crashed-replicate/program.mjs";
@@ -77,13 +78,13 @@ describe("a log of calls", () => {
     ["a missing action", { actions: { ...first.actions, pay: undefined } }, '"pay"'],
     ["a new version", second, '"place"'],
   ])("is refused with %s, until one node has the right ones", async (_, code, action) => {
-    const { start, startAll, expectWhole, warnings } = await open(recording, "calls");
+    const { start, startAll, expectWhole } = await open(recording, "calls");
     const actions = Object.fromEntries(Object.entries(code.actions).filter(([, given]) => given));
     const nodes = await startAll({ ...code, actions });
     const refusal = { code: "out-of-sync", message: expect.stringContaining(action) };
     for (const node of nodes) await expect(node.ready()).rejects.toMatchObject(refusal);
     expect(nodes.map((node) => node.health().isCaughtUp)).toEqual([false, false, false]);
-    await expect.poll(() => warnings, SOON).toContain("QUORATE_UPGRADE_HALTED");
+    for (const node of nodes) expect(node.explain()[0]).toContain(action);
     await nodes[2].stop();
     await start(2);
     await expect.poll(() => nodes[0].status().isReady, SOON).toBe(true);
@@ -105,7 +106,7 @@ describe("a log of calls", () => {
     await expectWhole(edited);
   });
 
-  it("stays as it is while a member runs 0.2.0", async () => {
+  it("stays as it is while a member runs 0.2.0, which is refused by name", async () => {
     const { network, start, expectWhole } = await open(recording, "calls");
     await using old = network.transport(PEERS[2]);
     const profile = { version: 1, actions: [], timeMs: Date.now(), migrationMs: 0 };
@@ -113,8 +114,8 @@ describe("a log of calls", () => {
     await old.start();
     const nodes = [await start(0), await start(1)];
     for (const node of nodes) {
-      await expect.poll(() => node.explain()[0], SOON).toContain("Quorate 0.2.0 runs on c:1");
-      await expect(node.actions.pay("for 200")).rejects.toMatchObject({ code: "unavailable" });
+      await expect.poll(() => node.explain()[0], SOON).toBe(unsupportedRelease("c:1"));
+      await expect(node.ready({ timeoutMs: 500 })).rejects.toMatchObject({ code: "unavailable" });
       expect(node.health()).toEqual({ isAlive: true, isCaughtUp: false });
     }
     await old.stop();

@@ -163,10 +163,7 @@ export type TransferEntry =
 
 export type Entry = Round | Hold | Declaration | Piece | TransferEntry | Batch | Checkpoint;
 
-/**
- * The first byte of an entry, which distinguishes it from the commands of other state machines. A
- * node of release 0.2.0 knows only `calls`, and so stops instead of misreading a later entry.
- */
+/** The first byte of an entry, which distinguishes it from the commands of other state machines. */
 const FORMAT = { calls: 0xa1, writes: 0xa2 };
 const KINDS: ReadonlySet<unknown> = new Set<Entry["kind"]>([
   "round",

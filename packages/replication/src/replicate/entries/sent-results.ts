@@ -109,7 +109,7 @@ export function unwrap(result: SentResult, origin: ErrorOrigin): unknown {
   if (result.kind === "returned") return result.value;
   if (result.kind !== "error") throw result.value;
   const error = reviveError(result, origin);
-  // An action that throws is rolled back. A node of 0.2.0 also sends `outcome-unknown` this way.
+  // An action that throws is rolled back. The code of a `ReplicationError` states its own effect.
   throw error instanceof ReplicationError ? error : markNotApplied(error);
 }
 

@@ -38,7 +38,6 @@ export class Upkeep {
   readonly #budget: SnapshotBudget;
   #isSnapshotting = false;
   #nextClockWarningMs = 0;
-  #upgradeProblem: string | undefined;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -82,7 +81,7 @@ export class Upkeep {
   async #catchUp(): Promise<void> {
     const { log, peers, readiness } = this.#parts;
     await peers.poll();
-    if (!peers.areKnown) return;
+    if (!peers.areKnown || peers.refusal !== undefined) return;
     await log.read(() => {}, { timeoutMs: LOG_TIMEOUT_MS });
     readiness.caughtUp();
   }
@@ -90,7 +89,8 @@ export class Upkeep {
   async #step(): Promise<void> {
     this.#parts.peers.pollIfDue();
     this.#warnAboutClocks();
-    this.#reportHaltedUpgrade();
+    // The problem depends on the members' profiles, which end no wait when they arrive.
+    if (this.#parts.readiness.upgradeProblem !== undefined) this.#parts.readiness.notify();
     await this.#parts.sync.step();
     this.#parts.runner.step();
     this.#parts.timers.step();
@@ -106,16 +106,6 @@ export class Upkeep {
       emitWarning("QUORATE_CLOCK_SKEW", problem);
       this.#nextClockWarningMs = clock.now() + CLOCK_WARNING_INTERVAL_MS;
     }
-  }
-
-  #reportHaltedUpgrade(): void {
-    const { readiness } = this.#parts;
-    const problem = readiness.upgradeProblem;
-    if (problem === undefined) return;
-    // It depends on the members' profiles, which end no wait when they arrive.
-    readiness.notify();
-    if (problem !== this.#upgradeProblem) emitWarning("QUORATE_UPGRADE_HALTED", problem);
-    this.#upgradeProblem = problem;
   }
 
   #isSnapshotDue(): boolean {

@@ -88,7 +88,7 @@ export type EventsReply = EventsPage | { readonly kind: "no-session" };
 export type Reply =
   | {
       readonly kind: "results";
-      /** One encoded `SentResult` for each call, or for the query. */
+      /** One encoded `SentResult` for each call that has run, or for the query. */
       readonly results: readonly Uint8Array[];
       /** The number of calls that have run, if the others can be sent again in a new batch. */
       readonly ran?: number;

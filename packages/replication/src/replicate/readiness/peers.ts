@@ -1,9 +1,9 @@
 import { type Clock, pause } from "@quorate/runtime";
+import { unsupportedRelease } from "@quorate/runtime/internal";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { ReconfigurableNode } from "../../driver/reconfigurable-log.ts";
 import type { Program } from "../definition/definition.ts";
 import type { Replica } from "../replica/replica.ts";
-import { TIMER_COMMANDS } from "../timers/timer-control.ts";
 
 interface Parts {
   readonly program: Program;
@@ -29,13 +29,10 @@ export interface BackupProfile {
 interface Profile {
   readonly version: number;
   readonly timeMs: number;
-  /** Absent on release 0.2.0, which logs calls. */
+  /** Absent on release 0.2.0, which is refused. */
   readonly logsWrites?: true | undefined;
-  /** Whether the node has replayed calls of that release, and may have the wrong state. */
+  /** Whether the node has replayed a log of calls, and may have the wrong state. */
   readonly hasDoubt: boolean;
-  /** Read only by release 0.2.0, which keeps serving while an upgrade is halted. */
-  readonly actions: readonly string[];
-  readonly hasTimers: true;
   /** The longest time that the pending migration has taken on this node. */
   readonly migrationMs: number;
   readonly backups?: BackupProfile | undefined;
@@ -88,22 +85,25 @@ export class Peers {
     return this.#hasResponse || this.#isOnlyVoter;
   }
 
-  /** The running members whose release logs calls. */
-  get outdated(): string[] {
-    return [...this.#peers].filter(([, peer]) => !peer.logsWrites).map(([node]) => node);
+  /** The refusal of the running members whose release is too old, if there are any. */
+  get refusal(): string | undefined {
+    const nodes = [...this.#peers]
+      .filter(([, { logsWrites }]) => !logsWrites)
+      .map(([node]) => node);
+    return nodes.map(unsupportedRelease).join("; ") || undefined;
   }
 
   get silent(): string[] {
     return this.#others.filter((node) => !this.#peers.has(node));
   }
 
-  /** Whether each member has responded, or has had the time to. */
-  get haveAllHadTime(): boolean {
-    return this.silent.length === 0 || this.#parts.clock.now() - this.#startedMs > SILENCE_MS;
-  }
-
-  /** Whether no running member can convert its state without an operator. */
+  /**
+   * Whether no running member can convert its state without an operator. A member that has not
+   * responded yet gets `SILENCE_MS` from this node's start.
+   */
   get doAllDoubt(): boolean {
+    const isEarly = this.#parts.clock.now() - this.#startedMs <= SILENCE_MS;
+    if (isEarly && this.silent.length > 0) return false;
     return [...this.#peers.values()].every(({ hasDoubt }) => hasDoubt);
   }
 
@@ -285,8 +285,6 @@ export class Peers {
       timeMs: clock.wallTime(),
       logsWrites: true,
       hasDoubt: log.machine.doubt !== undefined,
-      actions: [...program.actions.keys(), ...TIMER_COMMANDS.keys()],
-      hasTimers: true,
       migrationMs: this.#pendingMigrationMs,
       backups: this.#parts.backupProfile(),
     };

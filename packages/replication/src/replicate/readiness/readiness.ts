@@ -82,27 +82,11 @@ export class Readiness {
     return replica.version === 0 && (firstRestore !== undefined || peers().anyAwaitsBackup);
   }
 
-  /** Why this node must not write the first entry of its release, if that is still to come. */
-  get obstacleToConversion(): string | undefined {
-    const { replica, peers } = this.#parts;
-    if (replica.isConverted) return undefined;
-    const { outdated, haveAllHadTime, silent } = peers();
-    if (outdated.length > 0) {
-      return (
-        `Quorate 0.2.0 runs on ${outdated.join(" and ")}, and replicate() of this release cannot ` +
-        "serve beside it. Nothing has been changed. Stop all nodes and then upgrade them, or roll this node back"
-      );
-    }
-    if (haveAllHadTime || replica.version === 0) return undefined;
-    return `the state of an earlier release is converted in a few seconds, or once ${silent.join(" and ")} respond`;
-  }
-
   /** Describes a problem that keeps an earlier release's state from being converted, and its remedy. */
   get upgradeProblem(): string | undefined {
     const { replica, peers } = this.#parts;
     if (replica.isConverted || !this.#isCaughtUp) return undefined;
-    if (peers().outdated.length > 0) return this.obstacleToConversion;
-    if (!replica.doubt || !peers().doAllDoubt || !peers().haveAllHadTime) return undefined;
+    if (!replica.doubt || !peers().doAllDoubt) return undefined;
     return (
       `${replica.doubt}. Start one node with the actions and the version that made the call, or ` +
       "call repair() to accept this node's replay"
@@ -256,15 +240,18 @@ export class Readiness {
     if (renaming) return new ReplicationError("version-mismatch", renaming);
     // A member that is down may return with a state that needs no replay.
     const problem = this.upgradeProblem;
-    const isFinal =
-      problem && !this.obstacleToConversion && this.#parts.peers().silent.length === 0;
+    const isFinal = problem && this.#parts.peers().silent.length === 0;
     return isFinal ? new ReplicationError("out-of-sync", problem) : undefined;
   }
 
   #obstacle(): string | undefined {
     const { replica, program } = this.#parts;
-    if (!this.#isCaughtUp) return "this node has not yet caught up with a majority of the voters";
-    const upgrading = this.upgradeProblem ?? this.obstacleToConversion;
+    if (!this.#isCaughtUp)
+      return (
+        this.#parts.peers().refusal ??
+        "this node has not yet caught up with a majority of the voters"
+      );
+    const upgrading = this.upgradeProblem;
     if (upgrading !== undefined) return upgrading;
     if (this.awaitsBackup)
       return this.#parts.firstRestore?.explain() ?? "another member is restoring a backup";

@@ -207,9 +207,7 @@ export class Replica implements StateMachine {
   snapshot(): AsyncIterable<Uint8Array> {
     const contents = this.freeze();
     const header = [{ ...this.#progress, transfer: this.#receiver.transfer }, this.#verification];
-    // Until the conversion begins, a node can be rolled back to release 0.2.0.
-    const format = this.isConverted || this.transfer ? 3 : 2;
-    return this.#stream(encodeImage("snapshot", { ...contents, header }, format), contents.release);
+    return this.#stream(encodeImage("snapshot", { ...contents, header }), contents.release);
   }
 
   async *#stream(chunks: Iterable<Uint8Array>, release: () => void): AsyncIterable<Uint8Array> {

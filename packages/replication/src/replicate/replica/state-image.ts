@@ -13,24 +13,22 @@ export interface StateImage {
 
 type ImageKind = "snapshot" | "backup";
 
-/**
- * Followed by the format's number. 1 has no timers, and 2 has some. 3 is like 2, for a snapshot of
- * a log of writes, which release 0.2.0 must not open.
- */
+/** Followed by the format's number. 1 has no timers, and 2 and 3 have some. */
 const MAGIC: Record<ImageKind, string> = {
   snapshot: "quorate-replica-",
   backup: "quorate-replica-backup-",
 };
+/** The number that is written. */
+const FORMAT: Record<ImageKind, number> = { snapshot: 3, backup: 2 };
 
 /** Encodes the header immediately, and the rest as the result is read. */
 export function encodeImage(
   kind: ImageKind,
   { header, state, timers, frozen }: StateImage & { readonly frozen: FrozenState },
-  format: 2 | 3 = 2,
 ): Iterable<Uint8Array> {
   const encodedHeader = Buffer.concat([...encodeState(header)]);
   return (function* () {
-    yield Buffer.from(`${MAGIC[kind]}${format}`);
+    yield Buffer.from(`${MAGIC[kind]}${FORMAT[kind]}`);
     yield lengthPrefixed(encodedHeader);
     for (const root of [state, timers]) {
       for (const frame of encodeState(root, frozen)) yield lengthPrefixed(frame);

@@ -200,7 +200,7 @@ export class ClientServer {
     // The client then repeats the same batch, and marks it as slow.
     const mayBeApplied = outcome !== "refused" || submission.wasSlow;
     const reply = this.#earlierOutcome(request);
-    if (reply?.kind === "results") this.#calls += reply.ran ?? reply.results.length;
+    if (reply?.kind === "results") this.#calls += reply.results.length;
     return (
       reply ?? {
         ...retry("unavailable", readiness.describe(), mayBeApplied),
@@ -215,13 +215,7 @@ export class ClientServer {
     if (log.machine.lastSequenceOf(caller) < sequence) return undefined;
     const results = stored.get(caller, sequence);
     if (results?.length === calls.length) return { kind: "results", results };
-    if (results) {
-      // A client of release 0.2.0 ignores `ran`, and rejects the other calls with this error.
-      const message = "the action was not applied, because the calls before it wrote too much";
-      const rest = encodeResult(true, new ReplicationError("overloaded", message));
-      const padded = calls.map((_, at) => results[at] ?? rest);
-      return { kind: "results", results: padded, ran: results.length };
-    }
+    if (results) return { kind: "results", results, ran: results.length };
     return retry(
       "outcome-unknown",
       "it has applied the action, but does not have its result",

@@ -48,8 +48,6 @@ export class StateSync {
   async step(): Promise<void> {
     const { program, readiness, peers, sender, writer, clock } = this.#parts;
     const replica = this.#replica;
-    // A member of an earlier release fails at the first entry of this one.
-    if (readiness.obstacleToConversion !== undefined) return;
     await sender.abortIfAbandoned();
     if (sender.isSending || replica.transfer) return;
     // Version 0 means that no state has been installed yet.
@@ -83,12 +81,12 @@ export class StateSync {
       await peers.poll();
       const resetsTime = peers.logLeadMs > 0 && peers.areAllClocksKnown;
       if (replica.isConverted && !resetsTime) return;
-      const mayConvert = readiness.obstacleToConversion === undefined && peers.doAllDoubt;
       const choose = (): StateToSend | undefined =>
         resetsTime && replica.isConverted
           ? { ...this.#current(), keepsState: true, keepsTimers: true, timeMs: peers.timeMs }
           : this.#converted();
-      const outcome = replica.isConverted || mayConvert ? await sender.send(choose) : undefined;
+      const outcome =
+        replica.isConverted || peers.doAllDoubt ? await sender.send(choose) : undefined;
       if (outcome === "unknown") throw this.#unknown("the repair may or may not take effect");
       if (outcome !== "installed") await pause(clock, RETRY_MS);
     }
