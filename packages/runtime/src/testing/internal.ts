@@ -3,4 +3,12 @@
  *
  * @packageDocumentation
  */
-export { SparseContent } from "./sparse-content.ts";
+export {
+  type Change,
+  type DiskFile,
+  type OutcomeRule,
+  SECTOR_BYTES,
+  sectorsOf,
+  type Write,
+} from "./disk-file.ts";
+export { Names } from "./names.ts";

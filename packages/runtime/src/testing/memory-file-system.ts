@@ -4,7 +4,8 @@ import { FileSystemError } from "../file-system-error.ts";
 import { describeValue } from "../options/describe-value.ts";
 import { RANDOM, type Random } from "../random.ts";
 import { validate } from "../runtime-error.ts";
-import { MemoryDiskFile } from "./memory-disk-file.ts";
+import type { DiskFile, OutcomeRule } from "./disk-file.ts";
+import { Names } from "./names.ts";
 
 /** An operation that is about to run, as passed to `MemoryFileSystem.onOperation`. */
 export interface Fault {
@@ -16,17 +17,19 @@ const ROOT = "/";
 /** On Windows, `path.join` turns the slashes of a path into backslashes. */
 const SEPARATOR = globalThis.process?.platform === "win32" ? /[\\/]/ : "/";
 
+/** Each outcome is equally likely. Recorded seeds depend on their order. */
+const outcomeOf: OutcomeRule = (roll) => {
+  if (roll < 1 / 3) return "vanished";
+  return roll < 2 / 3 ? "torn" : "survived";
+};
+
 /**
  * An in-memory file system that tracks which changes are durable, so that a test can simulate a
  * power loss. Paths are POSIX paths, and relative ones start at the root. Operations use no timers
  * and settle within a few microtasks.
  */
 export class MemoryFileSystem implements FileSystem {
-  readonly #directories = new Set<string>([ROOT]);
-  #names = new Map<string, MemoryDiskFile>();
-  readonly #durableNames = new Map<string, MemoryDiskFile>();
-  /** Creations, renames and removals that are not yet durable, in order. */
-  #pendingNames: NameChange[] = [];
+  readonly #names = new Names();
   readonly #open = new Set<File>();
 
   /**
@@ -36,58 +39,42 @@ export class MemoryFileSystem implements FileSystem {
    */
   onOperation: (operation: Fault) => void | Promise<void> = () => {};
 
+  constructor() {
+    this.#names.makeDirectory(ROOT);
+  }
+
   async open(path: string, options?: OpenOptions): Promise<File> {
     const { create } = checkOpenOptions(path, options);
     await this.onOperation({ operation: "open", path });
-    if (create === "new") this.#create(path);
+    if (create === "new") this.#names.create(normalize(path), path);
     return this.#handle(path, this.file(path));
   }
 
   async rename(from: string, to: string): Promise<void> {
     await this.onOperation({ operation: "rename", path: from });
-    const file = this.file(from);
-    const target = normalize(to);
-    this.#requireDirectory(parent(target));
-    if (this.#directories.has(target)) {
-      throw new FileSystemError("io-error", from, `cannot rename ${from}: ${to} is a directory`);
-    }
-    this.#change({ removed: normalize(from), added: { path: target, file } });
+    this.#names.rename(normalize(from), normalize(to), from);
   }
 
   async list(directory: string): Promise<string[]> {
     await this.onOperation({ operation: "list", path: directory });
-    const listed = this.#requireDirectory(directory);
-    const children = [...this.#names.keys(), ...this.#directories].filter(
-      (path) => path !== ROOT && parent(path) === listed,
-    );
-    return children.map((path) => path.slice(path.lastIndexOf("/") + 1)).sort();
+    return this.#names.list(normalize(directory), directory);
   }
 
   async remove(path: string): Promise<void> {
     await this.onOperation({ operation: "remove", path });
-    this.file(path);
-    this.#change({ removed: normalize(path) });
+    this.#names.remove(normalize(path), path);
   }
 
   async makeDirectory(path: string): Promise<void> {
     await this.onOperation({ operation: "makeDirectory", path });
-    const missing: string[] = [];
-    for (let at = normalize(path); !this.#directories.has(at); at = parent(at)) {
-      if (this.#names.has(at)) {
-        throw new FileSystemError("already-exists", path, `${at} already exists and is a file`);
-      }
-      missing.push(at);
-    }
-    for (const directory of missing) this.#directories.add(directory);
+    this.#names.makeDirectory(normalize(path), path);
   }
 
   async syncDirectory(path: string): Promise<void> {
     await this.onOperation({ operation: "syncDirectory", path });
-    const synced = changesToSync(this.#pendingNames, this.#requireDirectory(path));
-    for (const change of this.#pendingNames) {
-      if (synced.has(change)) apply(change, this.#durableNames);
-    }
-    this.#pendingNames = this.#pendingNames.filter((change) => !synced.has(change));
+    const directory = normalize(path);
+    this.#names.requireDirectory(directory, path);
+    this.#names.sync(directory);
   }
 
   /**
@@ -98,12 +85,7 @@ export class MemoryFileSystem implements FileSystem {
   crash(random?: Random): void {
     if (random !== undefined) validate.argument("random", random, RANDOM);
     this.kill();
-    for (const change of this.#pendingNames) {
-      if (random && random.next() < 0.5) apply(change, this.#durableNames);
-    }
-    this.#pendingNames = [];
-    this.#names = new Map(this.#durableNames);
-    for (const file of new Set(this.#names.values())) file.crash(random);
+    for (const [, file] of this.#names.crash(random)) file.crash(random, outcomeOf);
   }
 
   /** Simulates the death of the process: open files are closed and no data is lost. */
@@ -117,34 +99,11 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   /** Gives direct access to a file, to inspect or corrupt its bytes. */
-  file(path: string): MemoryDiskFile {
-    const file = this.#names.get(normalize(path));
-    if (!file) throw new FileSystemError("not-found", path, `${path} does not exist`);
-    return file;
+  file(path: string): DiskFile {
+    return this.#names.file(normalize(path), path);
   }
 
-  #create(path: string): void {
-    const name = normalize(path);
-    this.#requireDirectory(parent(name));
-    if (this.#names.has(name) || this.#directories.has(name)) {
-      throw new FileSystemError("already-exists", path, `${path} already exists`);
-    }
-    this.#change({ added: { path: name, file: new MemoryDiskFile() } });
-  }
-
-  #change(change: NameChange): void {
-    apply(change, this.#names);
-    this.#pendingNames.push(change);
-  }
-
-  /** Returns the normalized path. */
-  #requireDirectory(path: string): string {
-    const directory = normalize(path);
-    if (this.#directories.has(directory)) return directory;
-    throw new FileSystemError("not-found", path, `${path} does not exist`);
-  }
-
-  #handle(path: string, file: MemoryDiskFile): File {
+  #handle(path: string, file: DiskFile): File {
     const start = async (operation: keyof File): Promise<void> => {
       await this.onOperation({ operation, path });
       if (!this.#open.has(handle)) throw new FileSystemError("closed", path, `${path} is closed`);
@@ -187,34 +146,6 @@ export class MemoryFileSystem implements FileSystem {
   }
 }
 
-/** A removal, a creation, or both atomically, which is a rename. */
-interface NameChange {
-  readonly removed?: string;
-  readonly added?: { readonly path: string; readonly file: MemoryDiskFile };
-}
-
-/** A rename has no effect if its source did not survive. */
-function apply({ removed, added }: NameChange, names: Map<string, MemoryDiskFile>): void {
-  if (removed !== undefined && !names.delete(removed)) return;
-  if (added) names.set(added.path, added.file);
-}
-
-/**
- * The changes in `directory`, and the earlier ones they depend on: a file that is renamed into the
- * directory needs its creation in another one.
- */
-function changesToSync(pending: readonly NameChange[], directory: string): Set<NameChange> {
-  const changes = new Set<NameChange>();
-  const affectedPaths = new Set<string>();
-  for (const change of pending.toReversed()) {
-    const paths = [change.removed, change.added?.path].filter((path) => path !== undefined);
-    if (!paths.some((path) => parent(path) === directory || affectedPaths.has(path))) continue;
-    changes.add(change);
-    for (const path of paths) affectedPaths.add(path);
-  }
-  return changes;
-}
-
 /** Returns an absolute path without ".", "..", or repeated or trailing slashes. */
 function normalize(path: string): string {
   if (typeof path !== "string") {
@@ -227,8 +158,4 @@ function normalize(path: string): string {
     else if (part !== "" && part !== ".") parts.push(part);
   }
   return ROOT + parts.join("/");
-}
-
-function parent(path: string): string {
-  return path.slice(0, path.lastIndexOf("/")) || ROOT;
 }

@@ -1,11 +1,12 @@
+import { posix, sep } from "node:path";
 import { type File, type FileSystem, FileSystemError, type OpenOptions } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
+import type { Change, DiskFile, Write } from "@quorate/runtime/testing/internal";
 import { validate } from "../validation.ts";
 import type { Incarnation } from "../world/incarnation.ts";
-import type { Change, DiskFile } from "./disk-file.ts";
-import { asParent, normalizePath, parentOf } from "./names.ts";
 import type { SimulatedDisk } from "./simulated-disk.ts";
 
+const NEEDS_NORMALIZING = /(?:^|\/)\.\.?(?:\/|$)|\/\/|\/$/;
 const OFFSET = is.integer({ min: 0 });
 const OPEN_RULES: OptionRules<OpenOptions> = {
   create: is.oneOf("existing", "new"),
@@ -44,10 +45,7 @@ export class MountedFileSystem implements FileSystem {
     const from = checkedPath(fromPath);
     const to = checkedPath(toPath);
     return this.operate(() => {
-      const file = this.#disk.names.file(from);
-      this.#disk.names.requireDirectory(parentOf(to));
-      const directories = [parentOf(from), parentOf(to)];
-      this.#disk.changeNames({ directories, removed: from, added: [to, file] });
+      this.#disk.names.rename(from, to);
       this.#disk.trace.record(this.#disk.node, "rename", to);
     });
   }
@@ -60,8 +58,7 @@ export class MountedFileSystem implements FileSystem {
   remove(givenPath: string): Promise<void> {
     const path = checkedPath(givenPath);
     return this.operate(() => {
-      this.#disk.names.file(path);
-      this.#disk.changeNames({ directories: [parentOf(path)], removed: path });
+      this.#disk.names.remove(path);
       this.#disk.trace.record(this.#disk.node, "remove", path);
     });
   }
@@ -74,7 +71,7 @@ export class MountedFileSystem implements FileSystem {
   syncDirectory(givenPath: string): Promise<void> {
     const path = checkedPath(givenPath);
     return this.operate(() => {
-      this.#disk.names.requireDirectory(asParent(path));
+      this.#disk.names.requireDirectory(path);
       this.#disk.failSync(path, undefined);
       this.#disk.names.sync(path);
     });
@@ -209,7 +206,7 @@ class OpenFile implements File {
     }
   }
 
-  #requireSpaceFor({ bytes, position }: Change & { readonly kind: "write" }): void {
+  #requireSpaceFor({ bytes, position }: Write): void {
     const grows = position + bytes.length > this.#file.size;
     this.#disk.requireSpace(this.#path, grows ? bytes.length : 0);
   }
@@ -223,9 +220,13 @@ class OpenFile implements File {
   }
 }
 
-function checkedPath(path: string): string {
-  validate.argument("path", path, is.string);
-  return normalizePath(path);
+/** Resolves `.`, `..` and extra slashes, so that all spellings of a path name the same entry. */
+function checkedPath(given: string): string {
+  validate.argument("path", given, is.string);
+  const path = sep === "/" ? given : given.replaceAll(sep, "/");
+  if (!NEEDS_NORMALIZING.test(path)) return path;
+  const normalized = posix.normalize(path).replace(/(?<=.)\/$/, "");
+  return normalized === "." ? "" : normalized;
 }
 
 function checkBuffer(bytes: Uint8Array, position: number): void {

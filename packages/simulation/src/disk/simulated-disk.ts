@@ -1,15 +1,26 @@
 import { crc32 } from "node:zlib";
 import { FileSystemError, integerBetween, pick, type Random } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options/internal";
+import {
+  type DiskFile,
+  Names,
+  type OutcomeRule,
+  SECTOR_BYTES,
+  sectorsOf,
+  type Write,
+} from "@quorate/runtime/testing/internal";
 import type { Trace } from "../trace/trace.ts";
 import { validate } from "../validation.ts";
 import type { Scheduler } from "../world/scheduler.ts";
-import { type Change, type DiskFile, SECTOR_BYTES, sectorsOf } from "./disk-file.ts";
 import { checkedDiskOptions, type DiskOptions } from "./disk-options.ts";
 import type { FaultAtlas } from "./fault-atlas.ts";
-import { type NameChange, Names } from "./names.ts";
 
-type Write = Change & { readonly kind: "write" };
+/** Each outcome is equally likely, but one byte cannot tear. Recorded seeds depend on this rule. */
+const outcomeOf: OutcomeRule = (roll, change) => {
+  if (roll < 1 / 3) return "vanished";
+  const canTear = change.kind === "write" && change.bytes.length > 1;
+  return roll < 2 / 3 || !canTear ? "survived" : "torn";
+};
 
 /** One node's disk. It outlives the node's process and tracks which data is durable. */
 export class SimulatedDisk {
@@ -106,7 +117,7 @@ export class SimulatedDisk {
   losePower(): void {
     const random = this.#options.atPowerLoss === "random" ? this.#random : undefined;
     for (const [path, file] of this.#names.crash(random)) {
-      const { survived, vanished, torn } = file.crash(random);
+      const { survived, vanished, torn } = file.crash(random, outcomeOf);
       if (survived + vanished + torn === 0) continue;
       this.trace.record(this.node, "crashed writes", path, survived, torn);
       this.trace.count("pending write survived", survived);
@@ -194,11 +205,6 @@ export class SimulatedDisk {
   /** @internal */
   recordWrite(kind: string, path: string, { position, bytes }: Write): void {
     this.trace.record(this.node, kind, path, position, crc32(bytes));
-  }
-
-  /** @internal */
-  changeNames(change: NameChange): void {
-    this.#names.change(change);
   }
 
   #usedBytes(capacityBytes: number): number {

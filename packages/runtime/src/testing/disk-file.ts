@@ -1,20 +1,23 @@
-import type { Random } from "@quorate/runtime";
-import { SparseContent } from "@quorate/runtime/testing/internal";
+import type { Random } from "../random.ts";
+import { SparseContent } from "./sparse-content.ts";
+
+export interface Write {
+  readonly kind: "write";
+  readonly position: number;
+  readonly bytes: Uint8Array;
+}
 
 /** A change to a file that is not yet durable. */
-export type Change =
-  | { readonly kind: "write"; readonly position: number; readonly bytes: Uint8Array }
-  | { readonly kind: "truncate"; readonly size: number };
+export type Change = Write | { readonly kind: "truncate"; readonly size: number };
 
 /** The unit of atomic writes. A torn write persists some sectors and not others. */
 export const SECTOR_BYTES = 512;
 
-/** Counts of what happened to unsynced changes in a power loss. */
-export interface CrashOutcomes {
-  readonly survived: number;
-  readonly vanished: number;
-  readonly torn: number;
-}
+/** The effect of a power loss on an unsynced change. A truncation cannot tear, and survives instead. */
+export type CrashOutcome = "survived" | "vanished" | "torn";
+
+/** Picks the outcome of a change from `roll`, a random number in [0, 1). */
+export type OutcomeRule = (roll: number, change: Change) => CrashOutcome;
 
 interface Pending {
   readonly number: number;
@@ -47,6 +50,16 @@ export class DiskFile {
     return this.#visible.read(into, position);
   }
 
+  /** Applies a write, which is not durable yet. */
+  write(bytes: Uint8Array, position: number): void {
+    this.apply({ kind: "write", position, bytes });
+  }
+
+  /** Applies a truncation, which is not durable yet. */
+  truncate(size: number): void {
+    this.apply({ kind: "truncate", size });
+  }
+
   /** Registers a submitted change. It ends with `apply`, `abandon` or a crash. */
   begin(change: Change): void {
     this.#inFlight.add(change);
@@ -62,8 +75,8 @@ export class DiskFile {
     this.#pending.push({ number: this.#changes++, change: copied(change) });
   }
 
-  /** Makes the first `changes` changes durable. */
-  sync(changes: number): void {
+  /** Makes the first `changes` changes durable, and by default all. */
+  sync(changes: number = this.#changes): void {
     for (const { number, change } of this.#pending) {
       if (number < changes) applyTo(this.#durable, change);
     }
@@ -75,10 +88,16 @@ export class DiskFile {
     this.#pending = [];
   }
 
-  /** Applies a durable write. Earlier unsynced writes stay pending only outside its range. */
-  applyDurably(change: Change & { readonly kind: "write" }): void {
+  /** Applies a write that is durable at once. */
+  applyDurably(change: Write): void {
     this.#inFlight.delete(change);
-    const { bytes, position } = change;
+    this.#visible.write(change.bytes, change.position);
+    this.#changes++;
+    this.syncWrite(change.bytes, change.position);
+  }
+
+  /** Makes one applied write durable. Earlier unsynced writes stay pending only outside its range. */
+  syncWrite(bytes: Uint8Array, position: number): void {
     const pending = this.#pending;
     this.#pending = [];
     for (const { number, change: earlier } of pending) {
@@ -90,20 +109,18 @@ export class DiskFile {
         }
       }
     }
-    this.#visible.write(bytes, position);
     this.#durable.write(bytes, position);
-    this.#changes++;
   }
 
   /**
    * Models a power loss: each unsynced change survives, vanishes or tears. Without `random`, all
-   * vanish.
+   * vanish. Returns the number of changes with each outcome.
    */
-  crash(random: Random | undefined): CrashOutcomes {
+  crash(random: Random | undefined, rule: OutcomeRule): Record<CrashOutcome, number> {
     const outcomes = { survived: 0, vanished: 0, torn: 0 };
     const pending = [...this.#pending.map(({ change }) => change), ...this.#inFlight];
     for (const change of pending)
-      outcomes[random ? this.#applyAtCrash(change, random) : "vanished"]++;
+      outcomes[random ? this.#applyAtCrash(change, random, rule) : "vanished"]++;
     this.#pending = [];
     this.#inFlight.clear();
     this.#visible.copyFrom(this.#durable);
@@ -118,7 +135,7 @@ export class DiskFile {
     this.#inFlight.clear();
   }
 
-  /** Flips one bit in both the visible and the durable content. */
+  /** Flips bit `bit` (0 to 7) of the byte at `position`, if it exists. The corruption is durable. */
   flipBit(position: number, bit: number): void {
     this.#visible.flipBit(position, bit);
     this.#durable.flipBit(position, bit);
@@ -139,10 +156,10 @@ export class DiskFile {
     });
   }
 
-  #applyAtCrash(change: Change, random: Random): keyof CrashOutcomes {
-    const roll = random.next();
-    if (roll < 1 / 3) return "vanished";
-    if (roll < 2 / 3 || change.kind === "truncate" || change.bytes.length <= 1) {
+  #applyAtCrash(change: Change, random: Random, rule: OutcomeRule): CrashOutcome {
+    const outcome = rule(random.next(), change);
+    if (outcome === "vanished") return "vanished";
+    if (outcome === "survived" || change.kind === "truncate") {
       applyTo(this.#durable, change);
       return "survived";
     }
@@ -154,10 +171,7 @@ export class DiskFile {
 }
 
 /** Splits a write at sector boundaries. */
-export function* sectorsOf({
-  position,
-  bytes,
-}: Change & { readonly kind: "write" }): Generator<Change & { readonly kind: "write" }> {
+export function* sectorsOf({ position, bytes }: Write): Generator<Write> {
   for (let at = 0; at < bytes.length;) {
     const end = Math.min(bytes.length, at + SECTOR_BYTES - ((position + at) % SECTOR_BYTES));
     yield { kind: "write", position: position + at, bytes: bytes.subarray(at, end) };
@@ -175,11 +189,7 @@ function copied(change: Change): Change {
 }
 
 /** The parts of `write` that lie outside the range from `start` to `end`. */
-function outside(
-  write: Change & { readonly kind: "write" },
-  start: number,
-  end: number,
-): (Change & { readonly kind: "write" })[] {
+function outside(write: Write, start: number, end: number): Write[] {
   const { position, bytes } = write;
   const before = bytes.subarray(0, Math.max(0, start - position));
   const after = bytes.subarray(Math.max(0, end - position));
