@@ -25,7 +25,7 @@ export default defineConfig(({ mode }) => {
         deps: {
           external: [/\/packages\/[^/]+\/dist\//],
           // It imports users' modules, which must get the same copy of the package as the test.
-          inline: [/\/packages\/runtime\/dist\/command-line\.js$/],
+          inline: [/\/packages\/runtime\/dist\/command-line\/index\.js$/],
         },
       },
       pool: isSlow ? "forks" : "threads",

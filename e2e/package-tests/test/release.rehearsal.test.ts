@@ -69,7 +69,6 @@ describe("`pnpm pack:one`", { timeout: TIMEOUT_MS }, () => {
     "is-fullwidth-code-point",
     "jiti",
     "minimatch",
-    "picocolors",
     "string-width",
     "strip-ansi",
   ];

@@ -59,7 +59,7 @@ describe("the cluster commands", () => {
     const hostile = { name: "stock\u001b[2J", holders: [{ holder: "\u009b2J", token: "7" }] };
     respond = ({ url }) => (url === "/locks" ? { locks: [{ ...hostile, waiting: 2 }] } : {});
     await run("locks", "--port", String(port()));
-    expect(printed).toMatch(/│ stock�\[2J │ �2J {4}│ 7 {5}│ 2 {7}│/);
+    expect(printed).toMatch(/│ stock\\u001b\[2J │ \\u009b2J │ 7 {5}│ 2 {7}│/);
     expect(stripVTControlCharacters(printed)).not.toContain("\u001b");
     printed = "";
     await run("locks", "--json", "--port", String(port()));
@@ -110,7 +110,7 @@ describe("the cluster commands", () => {
     await run("nodes", "remove", "n2", "--port", String(port()));
     expect([printed, errors]).toEqual([
       "",
-      expect.stringMatching(/ another change is in progress�\[2J\n$/),
+      expect.stringMatching(/ another change is in progress\\u001b\[2J\n$/),
     ]);
     expect(process.exitCode).toBe(2);
   });

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { PassThrough } from "node:stream";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { asJson, printable, showRedrawn } from "../src/gateway/commands/terminal.ts";
+import { asJson, printableStrings, showRedrawn } from "../src/gateway/commands/terminal.ts";
 import { stderrPrinter } from "../src/supervisor/process-output.ts";
 
 // Clears the screen (with ESC and with a C1 control), rings the bell, and reverses the text.
@@ -11,9 +11,12 @@ const character = fc.nat(0xffff).map((code) => String.fromCharCode(code));
 
 describe("user data printed to a terminal", () => {
   it("contains no control characters", () => {
-    const { district, orders } = printable({ district: `Altona${HOSTILE}`, orders: 7 });
-    expect([district, orders]).toEqual(["Altona�[2J�2J����eton", 7]);
-    expect(printable(["Zürich", "東京", "👩‍🍳"])).toEqual(["Zürich", "東京", "👩‍🍳"]);
+    const { district, orders } = printableStrings({ district: `Altona${HOSTILE}`, orders: 7 });
+    expect([district, orders]).toEqual([
+      String.raw`Altona\u001b[2J\u009b2J\u0007\u000d\u000a\u202eeton`,
+      7,
+    ]);
+    expect(printableStrings(["Zürich", "東京", "👩‍🍳"])).toEqual(["Zürich", "東京", "👩‍🍳"]);
   });
 
   it("round-trips through JSON that contains no control characters", async () => {

@@ -5,6 +5,7 @@
  */
 import { paxosConsensus } from "@quorate/paxos/log";
 import { raftConsensus } from "@quorate/raft";
+import { printError, runProgram } from "@quorate/runtime/command-line/internal";
 import { zabConsensus } from "@quorate/zab";
 import {
   addMemberFlags,
@@ -15,7 +16,6 @@ import {
 import { CleanupStack } from "@quorate/runtime/internal";
 import { systemFileSystem, systemRandom } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options/internal";
-import { addVersionOption } from "@quorate/runtime/version/internal";
 import { formatAddress, parseAddress, type TlsOptions } from "@quorate/transport/tcp";
 import { isLoopback } from "@quorate/transport/tcp/internal";
 import { Command, InvalidArgumentError, Option } from "commander";
@@ -51,17 +51,15 @@ interface ServeFlags extends MemberFlags<string> {
   readonly remove?: string;
 }
 
-const EXIT_FAILED = 2;
 const DEFAULT_DATA = "keeper-data";
 const POLL_MS = 100;
 const PROBLEM_CHECK_MS = 2_000;
 
 /** Runs the command in `argv`, which has the form of `process.argv`, and sets `process.exitCode`. */
 export async function runCommandLine(argv: readonly string[]): Promise<void> {
-  const program = new Command("quorate-keeper")
-    .description("A coordination service for ZooKeeper's clients.")
-    .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_FAILED));
-  addVersionOption(program, argv[1]);
+  const program = new Command("quorate-keeper").description(
+    "A coordination service for ZooKeeper's clients.",
+  );
   const serveCommand = program
     .command("serve")
     .description("Run a node until Ctrl-C.")
@@ -123,12 +121,7 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
       await backUp(() => requestBackup(data), file, env);
       console.log(`backed up to ${file}`);
     });
-  try {
-    await program.parseAsync(argv);
-  } catch (error) {
-    console.error(`quorate-keeper: ${messageOf(error)}`);
-    process.exitCode = EXIT_FAILED;
-  }
+  await runProgram(program, argv);
 }
 
 /** Runs a node until a signal arrives, its disk fails or it is removed. */
@@ -147,7 +140,7 @@ async function serve(flags: ServeFlags, cleanup: CleanupStack): Promise<void> {
   try {
     cleanup.add(await serveBackups(data, takeBackup));
   } catch (error) {
-    console.error(`\`quorate-keeper backup\` cannot reach this node: ${messageOf(error)}`);
+    printError(`\`quorate-keeper backup\` cannot reach this node: ${messageOf(error)}`);
   }
   cleanup.add(reportProblems(keeper));
   if ((await prepared) === "ended") return;
@@ -201,8 +194,8 @@ function start(flags: ServeFlags): Promise<LaunchedKeeper> {
     // An empty value comes from an unset variable in a service definition.
     restore: flags.restore || undefined,
     onClientError: ({ message }, client) =>
-      console.error(`closed a client's connection: ${message}${describeClient(client)}`),
-    onSessionExpired: (expiry) => console.error(describeExpiry(expiry)),
+      printError(`closed a client's connection: ${message}${describeClient(client)}`),
+    onSessionExpired: (expiry) => printError(describeExpiry(expiry)),
   });
 }
 
@@ -245,14 +238,14 @@ function readCertificates({
 }
 
 async function backUpTo(keeper: Keeper, directory: string | undefined): Promise<void> {
-  if (!directory) return console.error("no backup was made, because --backups is not set");
+  if (!directory) return printError("no backup was made, because --backups is not set");
   const path = join(directory, `keeper-${new Date().toISOString().replaceAll(":", "-")}.backup`);
   try {
     mkdirSync(directory, { recursive: true });
     await keeper.backup(path);
     console.log(`backed up to ${path}`);
   } catch (error) {
-    console.error(`the backup failed: ${messageOf(error)}`);
+    printError(`the backup failed: ${messageOf(error)}`);
   }
 }
 
@@ -261,8 +254,8 @@ function reportProblems(keeper: Keeper): () => void {
   let hadProblems = false;
   const timer = setInterval(() => {
     const problems = keeper.explain();
-    if (problems.length > 0 && !hadProblems) console.error(problems.join("\n"));
-    if (problems.length === 0 && hadProblems) console.error("the node is healthy again");
+    if (problems.length > 0 && !hadProblems) problems.forEach(printError);
+    if (problems.length === 0 && hadProblems) printError("the node is healthy again");
     hadProblems = problems.length > 0;
   }, PROBLEM_CHECK_MS);
   return () => clearInterval(timer);

@@ -3,11 +3,15 @@
  *
  * @packageDocumentation
  */
-import { printable, printLine } from "@quorate/runtime/command-output/internal";
+import {
+  EXIT_INTERRUPTED,
+  type Failure,
+  printLine,
+  runProgram,
+} from "@quorate/runtime/command-line/internal";
 import { addMemberFlags } from "@quorate/replication/member/internal";
 import { CleanupStack } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
-import { addVersionOption } from "@quorate/runtime/version/internal";
 import { Command, Option } from "commander";
 import { sharedController } from "./client/leader-link.ts";
 import { addDeadLetterCommands } from "./commands/dead-letters.ts";
@@ -27,8 +31,6 @@ import { addGroupCommands, addTopicCommands, type WithQueue } from "./commands/t
 import { ONLY_NODE } from "./node/start-log.ts";
 import { hasCode } from "./queue-error.ts";
 
-const EXIT_FAILED = 2;
-const EXIT_INTERRUPTED = 130;
 const DEFAULT_NODES = `${ONLY_NODE}=127.0.0.1:9192`;
 const EXAMPLES = `
 Examples:
@@ -52,7 +54,6 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
       await cleanup.run();
     }
   };
-  addVersionOption(program, argv[1]);
   addServeCommand(program);
   addTopicCommands(program, withQueue);
   addMessageCommands(program, withQueue);
@@ -61,25 +62,20 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
   addDeadLetterCommands(program, withQueue);
   addBackupCommands(program, withQueue);
   addNodeCommands(program, withQueue);
-  // The callback of the failed write reports the error.
-  process.stdout.on("error", () => {});
-  try {
-    await program.parseAsync(argv);
-  } catch (error) {
-    // The reader of the output has all it wants, as with `| head`.
-    if ((error as NodeJS.ErrnoException).code === "EPIPE") return;
-    console.error(`quorate-queue: ${printable(messageOf(error))}`);
-    if (hasCode(error, "unavailable"))
-      console.error("Check that `quorate-queue serve` is running at the addresses in --nodes.");
-    if (hasCode(error, "unknown")) console.error("The change may or may not have been applied.");
-    process.exitCode = EXIT_FAILED;
-  }
+  await runProgram(program, argv, explain);
+}
+
+function explain(error: unknown): Failure {
+  const lines = [messageOf(error)];
+  if (hasCode(error, "unavailable"))
+    lines.push("Check that `quorate-queue serve` is running at the addresses in --nodes.");
+  if (hasCode(error, "unknown")) lines.push("The change may or may not have been applied.");
+  return { lines };
 }
 
 function createProgram(): Command {
   return new Command("quorate-queue")
     .description("Run and manage a message queue that Kafka clients can use.")
-    .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_FAILED))
     .configureHelp({ showGlobalOptions: true })
     .addOption(
       new Option(

@@ -1,4 +1,4 @@
-import { printable } from "@quorate/runtime/command-output/internal";
+import { printable } from "@quorate/runtime/command-line/internal";
 import { freePort, startServer } from "@quorate/servers";
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";

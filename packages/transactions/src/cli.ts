@@ -4,10 +4,16 @@
  *
  * @packageDocumentation
  */
+import {
+  EXIT_USAGE,
+  type Failure,
+  type JsonFlag,
+  printLine,
+  printLines,
+  runProgram,
+} from "@quorate/runtime/command-line/internal";
 import { describeValue, messageOf } from "@quorate/runtime/options/internal";
-import { addVersionOption } from "@quorate/runtime/version/internal";
-import { Argument, Command, CommanderError } from "commander";
-import { print, printJson, writeLines } from "./command-line/output.ts";
+import { Argument, Command } from "commander";
 import {
   type Database,
   type SchemaFlags,
@@ -20,14 +26,8 @@ import type { SagaResolution } from "./saga/sagas.ts";
 import { TransactionsError } from "./transactions-error.ts";
 import type { Transactions } from "./transactions.ts";
 
-interface JsonFlag {
-  readonly json?: true;
-}
-
 /** A database or service failed. */
 const EXIT_FAILED = 1;
-/** The arguments or the module are wrong. */
-const EXIT_USAGE = 2;
 
 const HELP = `
 <module> is a JavaScript or TypeScript file that exports the result of createTransactions.
@@ -44,34 +44,23 @@ Exit codes: 0 success, 1 the operation failed, 2 invalid arguments or module.`;
  * @param argv In the form of `process.argv`.
  */
 export async function runCommandLine(argv: readonly string[]): Promise<void> {
-  // A reader such as `head` may close the pipe early.
-  process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-    if (error.code !== "EPIPE") throw error;
-  });
   const program = new Command("quorate-transactions")
     .description("Inspect and resolve transactions and sagas, and print their SQL schema.")
-    .exitOverride()
-    .configureOutput({
-      outputError: (text) => void writeLines(process.stderr, text.trimEnd().split("\n")),
-    })
     .showHelpAfterError("(add --help for usage)")
     .addHelpText("after", HELP);
-  addVersionOption(program, argv[1]);
   addTransactionCommands(program);
   addSagaCommands(program);
   addSchemaCommand(program);
-  process.exit(await program.parseAsync(argv).then(() => 0, reportFailure));
+  await runProgram(program, argv, explain);
+  // The callback runs when an error message has been written.
+  process.stderr.write("", () => process.exit());
 }
 
-/** Returns the exit code. */
-async function reportFailure(error: unknown): Promise<number> {
-  // Commander has already printed its help or its error.
-  if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : EXIT_USAGE;
+function explain(error: unknown): Failure {
   // A failed connection to a host with several addresses has no message of its own.
   const reason: unknown = error instanceof AggregateError ? (error.errors[0] ?? error) : error;
-  await writeLines(process.stderr, [`quorate-transactions: ${messageOf(reason)}`]);
   const isUsage = error instanceof TransactionsError && error.code === "invalid-option";
-  return isUsage ? EXIT_USAGE : EXIT_FAILED;
+  return { lines: [messageOf(reason)], exitCode: isUsage ? EXIT_USAGE : EXIT_FAILED };
 }
 
 function addTransactionCommands(program: Command): void {
@@ -80,16 +69,18 @@ function addTransactionCommands(program: Command): void {
     .action(async (module: string, { json }: JsonFlag) => {
       const branches = await (await load(module)).inDoubt();
       if (json) return printJson(branches);
-      if (branches.length === 0) return print("no branches are in doubt");
+      if (branches.length === 0) return printLine("no branches are in doubt");
       const lines = branches.flatMap((each) => [
         each.explain(),
         `  ${each.participant} ${each.branch}`,
       ]);
-      return writeLines(process.stdout, lines);
+      return printLines(lines);
     });
   moduleCommand(program, "outcome", "Print a transaction's outcome. Aborts it if it is undecided.")
     .argument("<id>", "the transaction's ID")
-    .action(async (module: string, id: string) => print(await (await load(module)).outcome(id)));
+    .action(async (module: string, id: string) =>
+      printLine(await (await load(module)).outcome(id)),
+    );
   moduleCommand(program, "force", "Commit or abort one branch. This can break atomicity.")
     .argument("<participant>", "as printed by list")
     .argument("<branch>", "as printed by list")
@@ -117,7 +108,7 @@ async function force(
     }
   }
   await tx.force({ participant, branch }, verdict);
-  await print(`${participant} was told to ${verdict} ${branch}`);
+  await printLine(`${participant} was told to ${verdict} ${branch}`);
 }
 
 function addSagaCommands(program: Command): void {
@@ -126,9 +117,9 @@ function addSagaCommands(program: Command): void {
     .action(async (module: string, { json }: JsonFlag) => {
       const sagas = await (await load(module)).openSagas();
       if (json) return printJson(sagas);
-      if (sagas.length === 0) return print("no sagas are open");
+      if (sagas.length === 0) return printLine("no sagas are open");
       const lines = sagas.flatMap((each) => [each.explain(), `  ${each.saga} ${each.id}`]);
-      return writeLines(process.stdout, lines);
+      return printLines(lines);
     });
   const resolution = new Argument(
     "<resolution>",
@@ -140,7 +131,7 @@ function addSagaCommands(program: Command): void {
     .addArgument(resolution)
     .action(async (module: string, saga: string, id: string, how: SagaResolution) => {
       const { kind } = await (await load(module)).resolveSaga({ saga, id }, how);
-      await print(kind);
+      await printLine(kind);
     });
 }
 
@@ -168,7 +159,7 @@ function addSchemaCommand(program: Command): void {
     .action(async (chosen: Database, flags: SchemaFlags & JsonFlag) => {
       const statements = await schemaStatements(chosen, flags);
       if (flags.json) return printJson(statements);
-      return writeLines(process.stdout, schemaScript(chosen, statements).split("\n"));
+      return printLines(schemaScript(chosen, statements).split("\n"));
     });
 }
 
@@ -177,6 +168,10 @@ function moduleCommand(program: Command, name: string, description: string): Com
     .command(name)
     .description(description)
     .argument("<module>", "a file that exports the result of createTransactions");
+}
+
+function printJson(value: unknown): Promise<void> {
+  return printLines(JSON.stringify(value, undefined, 2).split("\n"));
 }
 
 function load(module: string): Promise<Transactions> {

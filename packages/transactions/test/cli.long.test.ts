@@ -37,7 +37,7 @@ describe("the command quorate-transactions", () => {
     const { code, stdout } = await run("list", MODULE);
     expect(code).toBe(0);
     expect(stdout).toMatch(/^stock prepared o1 12 s ago.*\n {2}stock quorate\/shop\/o1\/stock\n/);
-    expect(stdout).toContain(String.raw`o2\x1b[31m\x9b`);
+    expect(stdout).toContain(String.raw`o2\u001b[31m\u009b`);
     const json = (await run("list", "--json", MODULE)).stdout;
     expect(json).not.toMatch(CONTROL);
     expect(JSON.parse(json)).toMatchObject([{ id: "o1" }, { branch: HOSTILE }]);
@@ -58,7 +58,7 @@ describe("the command quorate-transactions", () => {
     expect(await run("force", MODULE, "stock", BRANCH, "abort")).toMatchObject({
       code: 1,
       stderr: expect.stringContaining(
-        String.raw`stock: down\x1b[2J\x0aforged line; add --no-check`,
+        String.raw`stock: down\u001b[2J\u000aforged line; add --no-check`,
       ),
     });
     await run("force", "--no-check", MODULE, "stock", BRANCH, "abort");
@@ -100,7 +100,7 @@ describe("the command quorate-transactions", () => {
       run("force", MODULE, "stock", BRANCH, "may\u001Bbe"),
     ]);
     expect(results).toMatchObject(
-      ["exactly one result of createTransactions()", "cannot load", String.raw`may\x1bbe`].map(
+      ["exactly one result of createTransactions()", "cannot load", String.raw`may\u001bbe`].map(
         (text) => ({ code: 2, stderr: expect.stringContaining(text) }),
       ),
     );

@@ -1,6 +1,5 @@
 import { Console } from "node:console";
 import { runMain, UsageError } from "@quorate/command-line";
-import colors from "picocolors";
 import { compareBuilds } from "./against/command.ts";
 import { type MeasureCommand, parseCommand, type SmokeCommand, USAGE } from "./arguments.ts";
 import { benchFiles, packagesWithBenches } from "./bench-files.ts";
@@ -30,7 +29,7 @@ async function measure(command: MeasureCommand): Promise<void> {
   }
   if (command.options.quick) return printLine(quickReport(command.package, rows, command.json));
   const report = { package: command.package, machine, runs: command.options.runs, rows };
-  printLine(command.json ? JSON.stringify(report) : table(report, colors));
+  printLine(command.json ? JSON.stringify(report) : table(report));
 }
 
 async function check(command: SmokeCommand): Promise<void> {

@@ -1,9 +1,7 @@
+import { styleText } from "node:util";
 import Table from "cli-table3";
-import type colorsOfTerminal from "picocolors";
 import type { Machine } from "./machine.ts";
 import type { Row } from "./measured.ts";
-
-type Colors = ReturnType<typeof colorsOfTerminal.createColors>;
 
 /** The results of one `pnpm bench` command. `--json` prints them unchanged. */
 export interface Report {
@@ -15,15 +13,18 @@ export interface Report {
 }
 
 /** Formats the report as a human-readable table. */
-export function table(report: Report, colors: Colors): string {
+export function table(report: Report): string {
   const { cpu, cores, node, fdatasyncMs, loopbackRttMs } = report.machine;
   const heads = ["case", "ours", "p50 / p99 ms", "peers", "ours ÷ peer", "limit", "goal", "met"];
-  const lines = new Table({ head: heads.map(colors.bold), style: { head: [], border: [] } });
-  for (const row of report.rows) lines.push(cells(row, colors));
+  const lines = new Table({
+    head: heads.map((head) => styleText("bold", head)),
+    style: { head: [], border: [] },
+  });
+  for (const row of report.rows) lines.push(cells(row));
   const machine =
     `${cpu}, ${cores} cores, Node ${node}, ` +
     `fdatasync ${fdatasyncMs} ms, loopback round trip ${loopbackRttMs} ms`;
-  return `${colors.bold(`@quorate/${report.package}`)}\n${lines.toString()}\n${colors.dim(machine)}`;
+  return `${styleText("bold", `@quorate/${report.package}`)}\n${lines.toString()}\n${styleText("dim", machine)}`;
 }
 
 /** Formats a quick run: the cases and peers that ran, without their meaningless figures. */
@@ -37,17 +38,17 @@ export function quickReport(name: string, rows: readonly Row[], json: boolean): 
   return [...lines, note].join("\n");
 }
 
-function cells(row: Row, colors: Colors): string[] {
+function cells(row: Row): string[] {
   const peers = Object.entries(row.peers);
   return [
     row.case,
-    colors.bold(`${figure(row.value)} ${row.unit}`),
+    styleText("bold", `${figure(row.value)} ${row.unit}`),
     row.p50Ms === undefined ? "" : `${figure(row.p50Ms)} / ${figure(row.p99Ms)}`,
     peers.map(([name, value]) => `${name}: ${figure(value)}`).join("\n"),
     peers.map(([, value]) => `× ${figure(row.value / value)}`).join("\n"),
     figure(row.limit),
     figure(row.goal),
-    row.met === undefined ? "" : row.met ? colors.green("yes") : colors.red("no"),
+    row.met === undefined ? "" : row.met ? styleText("green", "yes") : styleText("red", "no"),
   ];
 }
 

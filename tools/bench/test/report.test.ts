@@ -1,5 +1,4 @@
 import { stripVTControlCharacters } from "node:util";
-import colors from "picocolors";
 import { describe, expect, it } from "vitest";
 import { describeMachine } from "../src/machine.ts";
 import { figure, table } from "../src/report.ts";
@@ -8,7 +7,7 @@ describe("report", () => {
   it("shows ours, each peer, the ratio, the goal and whether it was met", () => {
     const machine = { cpu: "c", cores: 2, node: "v20", fdatasyncMs: 0.1, loopbackRttMs: 0.02 };
     const row = { case: "append", value: 3, unit: "ms", peers: { bare: 2 }, goal: 3, met: true };
-    const text = table({ package: "wal", machine, rows: [row] }, colors.createColors(false));
+    const text = table({ package: "wal", machine, rows: [row] });
     expect(text).toBe(stripVTControlCharacters(text));
     expect(text).toMatch(/append.*3 ms.*bare: 2.*× 1\.5.*–.*3.*yes/);
   });

@@ -1,6 +1,7 @@
 /** The commands that need the standard gateway of a declared cluster. */
 import type { DeadLetterResult, RetryOptions } from "@quorate/message-queue";
 import { formatLetter, type LetterFilter } from "@quorate/message-queue/internal";
+import { printable } from "@quorate/runtime/command-line/internal";
 import { ADMIN_PATH } from "../gateway/http/service-protocol.ts";
 import {
   asJson,
@@ -13,7 +14,6 @@ import {
   wholeNumber,
 } from "../gateway/commands/index.ts";
 import type { FileFormat } from "../nodes/machines/cluster-file-schema.ts";
-import { escapeControls } from "../supervisor/terminal-text.ts";
 import { invalid } from "./cluster-plan.ts";
 import type { LetterList } from "../gateway/administration/job-routes.ts";
 import type { ShownEntry } from "./store-routes.ts";
@@ -59,7 +59,7 @@ function addRestart(program: Command, format: FileFormat<string>): void {
       const result = await askGateway<Result>(gateway, format, path, "restarted", call);
       show(json, result, ({ restarted }) => `restarted ${restarted.join(", ") || "no instance"}`);
       for (const text of result.warnings ?? [])
-        process.stderr.write(`warning: ${escapeControls(text)}\n`);
+        process.stderr.write(`warning: ${printable(text)}\n`);
     });
 }
 
@@ -81,7 +81,7 @@ function addStore(program: Command, format: FileFormat<string>): void {
     .argument("<key>")
     .action(async (store: string, key: string, flags: Flags) => {
       const entry = await ask<ShownEntry>(flags, pathOf(store, key), "modRevision");
-      const text = escapeControls(entry.value ?? `not UTF-8; in base64: ${entry.base64}`);
+      const text = printable(entry.value ?? `not UTF-8; in base64: ${entry.base64}`);
       process.stdout.write(`${flags.json ? asJson(entry) : text}\n`);
     });
   command("put", "Set a key's value.")
@@ -156,14 +156,14 @@ function addJobs(program: Command, format: FileFormat<string>): void {
         const path = `/jobs/dead/${action}`;
         const result = await askGateway<DeadLetterResult>(flags, format, path, "resolved", call);
         show(json, result, ({ resolved }) => `${resolved} ${done}`);
-        const skipped = escapeControls(result.skipped.join(" "));
+        const skipped = printable(result.skipped.join(" "));
         if (skipped) throw invalid(`not found or already resolved: ${skipped}`);
       });
   }
 }
 
 function formatLetters({ letters, hasMore, searched }: LetterList): string {
-  if (letters.length === 0) return `no dead letters in ${escapeControls(searched.join(", "))}\n`;
+  if (letters.length === 0) return `no dead letters in ${printable(searched.join(", "))}\n`;
   const more = "there are more: raise --limit, or retry or discard these first\n";
   return letters.map(formatLetter).join("") + (hasMore ? more : "");
 }

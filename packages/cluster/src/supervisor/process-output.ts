@@ -1,6 +1,6 @@
+import { printable } from "@quorate/runtime/command-line/internal";
 import { Console } from "node:console";
 import type { Readable, Writable } from "node:stream";
-import { escapeControls } from "./terminal-text.ts";
 
 /** Longer lines are truncated, so a process that never writes a newline uses bounded memory. */
 export const MAX_LINE_CHARACTERS = 16_384;
@@ -60,7 +60,7 @@ export class OutputPrinter {
       this.#pending.push(`[supervisor] dropped ${this.#dropped} lines: stderr is read too slowly`);
       this.#dropped = 0;
     }
-    const text = escapeControls(`[${id}] ${line}`);
+    const text = printable(`[${id}] ${line}`);
     this.#pending.push(text);
     this.#pendingCharacters += text.length;
   }

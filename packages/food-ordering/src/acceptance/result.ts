@@ -1,5 +1,5 @@
 import { tableOf } from "@quorate/cluster/commands/internal";
-import pc from "picocolors";
+import { colored } from "@quorate/runtime/command-line/internal";
 import type { PurchaseResult } from "./buyer.ts";
 import type { Findings, KilledStreamer } from "./check.ts";
 import type { DrainedNode, KilledRanker, PausedDispatcher } from "./faults.ts";
@@ -92,11 +92,11 @@ export function asTable(result: AcceptanceResult): string {
     ["unknown", formatInteger(result.unknown)],
     ["lost", expectZero(result.lost)],
     ["duplicated", expectZero(result.duplicated)],
-    ["replicas agree", result.replicasAgree ? pc.green("yes") : pc.red("no")],
+    ["replicas agree", result.replicasAgree ? colored("green", "yes") : colored("red", "no")],
     [
       "failover",
       failoverMs
-        .map((ms) => (ms === null ? pc.red("never") : `${formatInteger(ms)} ms`))
+        .map((ms) => (ms === null ? colored("red", "never") : `${formatInteger(ms)} ms`))
         .join(", "),
     ],
     ["services killed", formatInteger(result.serviceKills)],
@@ -121,40 +121,44 @@ export function asTable(result: AcceptanceResult): string {
   if (rejectedPresent > 0) rows.push(["rejected but stored", expectZero(rejectedPresent)]);
   if (errors > 0) rows.push(["unexpected responses", expectZero(errors)]);
   const examples = [...result.examples, ...(result.live?.differences ?? [])];
-  return [tableOf([], rows), ...examples.map((example) => pc.red(example))].join("\n");
+  return [tableOf([], rows), ...examples.map((example) => colored("red", example))].join("\n");
 }
 
 function describePause({ pausedDispatcher: paused, skipped }: AcceptanceResult): string {
   if (skipped) return `skipped: ${skipped.pausedDispatcher}`;
   if (paused === null) return "none";
   const { takeoverMs, lateWrite } = paused;
-  const write = isLateWriteRejected(paused) ? pc.green("late write refused") : pc.red(lateWrite);
+  const write = isLateWriteRejected(paused)
+    ? colored("green", "late write refused")
+    : colored("red", lateWrite);
   return `taken over after ${formatInteger(takeoverMs)} ms, ${write}`;
 }
 
 function describePurchases({ purchases, isBalanced }: PurchaseResult): string {
-  const verdict = isBalanced ? pc.green("balances correct") : pc.red("balances wrong");
+  const verdict = isBalanced
+    ? colored("green", "balances correct")
+    : colored("red", "balances wrong");
   return `${formatInteger(purchases)} paid, ${verdict}`;
 }
 
 function describeMoves(merchants: MovedMerchants | null): string {
   if (merchants === null) return "none";
   const { changes, moves, frozenMs, isSame } = merchants;
-  const verdict = isSame ? pc.green("no update lost") : pc.red("updates lost");
+  const verdict = isSame ? colored("green", "no update lost") : colored("red", "updates lost");
   return `${formatInteger(changes)} changes in ${formatInteger(moves)} moves, frozen at most ${formatInteger(frozenMs)} ms,\n${verdict}`;
 }
 
 function describeRanking({ reviews, merchants, tookMs, isSame }: KilledRanker): string {
   const verdict = isSame
-    ? pc.green("same as in a single process")
-    : pc.red("differs from a single process");
+    ? colored("green", "same as in a single process")
+    : colored("red", "differs from a single process");
   return `${formatInteger(merchants)} merchants by ${formatInteger(reviews)} reviews in ${formatInteger(tookMs)} ms,\n${verdict}`;
 }
 
 function describeLiveCounts(live: KilledStreamer | null): string {
   if (live === null) return "none";
   const { orders, late, isSame } = live;
-  const verdict = isSame ? pc.green("counts correct") : pc.red("counts wrong");
+  const verdict = isSame ? colored("green", "counts correct") : colored("red", "counts wrong");
   return `${formatInteger(orders)} orders, ${formatInteger(late)} of them late, ${verdict}`;
 }
 
@@ -163,5 +167,5 @@ function formatInteger(value: number): string {
 }
 
 function expectZero(value: number): string {
-  return value === 0 ? pc.green("0") : pc.red(formatInteger(value));
+  return value === 0 ? colored("green", "0") : colored("red", formatInteger(value));
 }

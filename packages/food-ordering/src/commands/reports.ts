@@ -6,15 +6,15 @@ import {
   gatewayCommand,
   type GatewayOptions,
   grouped,
-  printable,
+  printableStrings,
   show,
   showRedrawn,
   tableOf,
   wholeNumber,
 } from "@quorate/cluster/commands/internal";
 import { stripVTControlCharacters } from "node:util";
-import pc from "picocolors";
 import type { FileFormat } from "@quorate/cluster/app";
+import { colored } from "@quorate/runtime/command-line/internal";
 import type {
   DistrictDelay,
   DistrictMinute,
@@ -72,8 +72,8 @@ async function showLive(
   const view = json
     ? { screen: asJson, line: asJson, redrawMs: REDRAW_MS, lineMs: REDRAW_MS }
     : {
-        screen: (status: LiveStatus) => asTables(printable(status)),
-        line: (status: LiveStatus) => liveLine(printable(status)),
+        screen: (status: LiveStatus) => asTables(printableStrings(status)),
+        line: (status: LiveStatus) => liveLine(printableStrings(status)),
         redrawMs: REDRAW_MS,
         lineMs: 5_000,
       };
@@ -101,7 +101,7 @@ export function counterTable(live: StreamerStatus): string {
     [
       [
         "live",
-        state === "up" ? pc.green(state) : pc.red(state),
+        state === "up" ? colored("green", state) : colored("red", state),
         ordersBehind === undefined ? "unknown" : grouped(ordersBehind),
         checkpoint ? `${grouped(checkpoint.id)} at ${clockTime(checkpoint.at, "seconds")}` : "",
         watermark === undefined ? "" : clockTime(watermark, "seconds"),
@@ -110,7 +110,7 @@ export function counterTable(live: StreamerStatus): string {
       ],
     ],
   );
-  return state === "up" || reason === undefined ? table : `${table}\n${pc.red(reason)}`;
+  return state === "up" || reason === undefined ? table : `${table}\n${colored("red", reason)}`;
 }
 
 /** Maximum number of per-minute columns. A narrow terminal gets fewer. */
@@ -128,7 +128,11 @@ export function liveTables(status: LiveStatus, columns = 100): string {
     table = districtTable(status, starts);
   }
   const dishes = topDishes.map(({ dish, quantity }) => `${dish} ${grouped(quantity)}`).join(", ");
-  const lines = [pc.bold(summary(status)), table, `top dishes of 5 minutes: ${dishes || "none"}`];
+  const lines = [
+    colored("bold", summary(status)),
+    table,
+    `top dishes of 5 minutes: ${dishes || "none"}`,
+  ];
   return [...lines, ...processWarnings(status.process)].join("\n");
 }
 
@@ -186,8 +190,8 @@ function formatDelay(delays: readonly DistrictDelay[]): string {
 
 function processWarnings({ state, reason }: LiveProcess): readonly string[] {
   if (state === "up") return [];
-  if (state === "silent") return [pc.yellow(`the counting process is silent: ${reason}`)];
-  return [pc.red(`the counting process is down: ${reason ?? "startup has not finished"}`)];
+  if (state === "silent") return [colored("yellow", `the counting process is silent: ${reason}`)];
+  return [colored("red", `the counting process is down: ${reason ?? "startup has not finished"}`)];
 }
 
 /** Formats an ISO 8601 time as 12:00 or 12:00:00. */

@@ -1,7 +1,6 @@
-import { printable } from "@quorate/cluster/commands/internal";
 import { countLeaders } from "@quorate/cluster/nodes/internal";
 import type { ServiceStatus } from "@quorate/cluster/app";
-import pc from "picocolors";
+import { colored, printable } from "@quorate/runtime/command-line/internal";
 import type { ClusterStatus, NodeStatus, ShardStatus } from "../status.ts";
 import type { TrafficSample } from "@quorate/cluster/administration";
 import { MAX_IN_FLIGHT, type WorkloadCounts } from "../load/workload.ts";
@@ -36,9 +35,9 @@ export const EXAMPLE_ORDER: OrderRequest = {
 /** Renders the live view. It fits 24 lines of 80 columns with up to seven nodes. */
 export function screen(state: ViewState): string {
   return [
-    `${pc.bold("Quorate")}   see it in a browser:`,
-    pc.bold(state.link),
-    pc.dim(columns(HEADINGS)),
+    `${colored("bold", "Quorate")}   see it in a browser:`,
+    colored("bold", state.link),
+    colored("dim", columns(HEADINGS)),
     ...state.status.nodes.map(nodeLine),
     leadersLine(state),
     ringLine(state),
@@ -48,14 +47,14 @@ export function screen(state: ViewState): string {
     healthLine(state),
     "",
     ...exampleCommands(state.url, state.exampleId),
-    pc.dim(`Ctrl-C to stop; the data stays in ${shortened(state.dataDirectory, 42)}`),
+    colored("dim", `Ctrl-C to stop; the data stays in ${shortened(state.dataDirectory, 42)}`),
   ].join("\n");
 }
 
 function nodeLine({ id, state, restarts, pid, reason, report }: NodeStatus): string {
   if (!report) {
     const place = id.padEnd(WIDTHS[0]!) + state.padEnd(WIDTHS[1]!);
-    return pc.red(printable(`${place}${reason ?? ""}`).slice(0, WIDTH));
+    return colored("red", printable(`${place}${reason ?? ""}`).slice(0, WIDTH));
   }
   const logs = report.shards.map(({ log }) => log);
   const led = logs.filter(({ role }) => role === "leader").length;
@@ -63,12 +62,12 @@ function nodeLine({ id, state, restarts, pid, reason, report }: NodeStatus): str
   const applied = logs.reduce((sum, { appliedIndex }) => sum + appliedIndex, 0);
   const numbers = [committed, applied, restarts].map((value) => value.toLocaleString("en"));
   const line = columns([id, `${led} of ${logs.length}`, ...numbers, String(pid)]);
-  return led > 0 ? pc.green(line) : line;
+  return led > 0 ? colored("green", line) : line;
 }
 
 function leadersLine({ status: { leader, shards } }: ViewState): string {
   const text = describeLeaders(shards);
-  return `shards    ${shards.length}: ${leader === undefined ? pc.red(text) : text}`;
+  return `shards    ${shards.length}: ${leader === undefined ? colored("red", text) : text}`;
 }
 
 function ringLine({ status: { shards } }: ViewState): string {
@@ -80,7 +79,7 @@ function ringLine({ status: { shards } }: ViewState): string {
 function servicesLine({ status: { services } }: ViewState): string {
   const text = describeServices(services);
   const areHealthy = services.every(({ state }) => state === "healthy");
-  return `services  ${areHealthy ? text : pc.yellow(text)}`;
+  return `services  ${areHealthy ? text : colored("yellow", text)}`;
 }
 
 function trafficLine({
@@ -88,7 +87,7 @@ function trafficLine({
 }: ViewState): string {
   const rate = `${perSecond.toFixed(0)}/s`;
   const latency = `p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms`;
-  const failed = failures > 0 ? pc.yellow(`${failures} failed`) : "none failed";
+  const failed = failures > 0 ? colored("yellow", `${failures} failed`) : "none failed";
   return `requests  ${rate}, ${latency}; ${answered.toLocaleString("en")} total, ${failed}`;
 }
 
@@ -98,7 +97,7 @@ function workloadLine({ workload }: ViewState): string {
   const parts = [`${acknowledged.toLocaleString("en")} placed`];
   if (rejected > 0) parts.push(`${rejected} rejected`);
   if (unknown > 0) parts.push(`${unknown} unknown`);
-  if (failed > 0) parts.push(pc.red(`${failed} failed`));
+  if (failed > 0) parts.push(colored("red", `${failed} failed`));
   const why = held > 0 ? `; ${held} skipped (${MAX_IN_FLIGHT} pending)` : "";
   return `orders    ${parts.join(", ")}${why}`;
 }
@@ -115,8 +114,11 @@ function healthLine({ status: { nodes } }: ViewState): string {
   const up = nodes.length - down.length;
   const names = `health    ${down.join(", ")} down`;
   return up >= quorum
-    ? pc.yellow(`${names}: ${up} of ${nodes.length} are still a majority, so orders continue`)
-    : pc.red(`${names}: ${up} of ${nodes.length} are not a majority, so orders fail`);
+    ? colored(
+        "yellow",
+        `${names}: ${up} of ${nodes.length} are still a majority, so orders continue`,
+      )
+    : colored("red", `${names}: ${up} of ${nodes.length} are not a majority, so orders fail`);
 }
 
 function columns(cells: readonly string[]): string {

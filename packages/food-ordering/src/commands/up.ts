@@ -2,7 +2,7 @@ import { ClusterError } from "@quorate/cluster";
 import { stopSignal } from "@quorate/cluster/internal";
 import { dashboardLink, showRedrawn } from "@quorate/cluster/commands/internal";
 import { systemClock } from "@quorate/runtime";
-import pc from "picocolors";
+import { colored } from "@quorate/runtime/command-line/internal";
 import type { RunningCluster, StartOptions } from "../running-cluster.ts";
 import { Workload } from "../load/workload.ts";
 import { generateOrders } from "../load/order-generator.ts";
@@ -91,7 +91,9 @@ export async function up(options: UpOptions, startCluster: StartCluster): Promis
 async function reportCorruptNodes(cluster: RunningCluster): Promise<void> {
   for (const { id, damages, reason } of (await cluster.status()).nodes) {
     if (!damages) continue;
-    process.stderr.write(`${pc.red("quorate:")} ${id} cannot vote or serve requests: ${reason}\n`);
+    process.stderr.write(
+      `${colored("red", "quorate:", process.stderr)} ${id} cannot vote or serve requests: ${reason}\n`,
+    );
   }
 }
 

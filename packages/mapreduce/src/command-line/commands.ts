@@ -21,7 +21,7 @@ Examples:
 The module's default export is the result of defineJob, defineMapJob or defineChain,
 or a function that receives the arguments as an object and returns one of those.`;
 
-export function runCommand(): Command {
+export function localCommand(): Command {
   return new Command("run")
     .description("Run a job on this machine.")
     .argument("<job>", JOB_ARGUMENT)

@@ -1,5 +1,5 @@
+import { colored } from "@quorate/runtime/command-line/internal";
 import type { MultiBar, SingleBar } from "cli-progress";
-import pc from "picocolors";
 import type { JobProgress } from "../executors/job-progress.ts";
 import { formatBytes, formatCount, formatDuration, formatNumber } from "./format.ts";
 
@@ -16,7 +16,7 @@ export async function createProgressView(stream: NodeJS.WriteStream): Promise<Pr
   const { default: cliProgress } = await import("cli-progress");
   return new ProgressBars(
     new cliProgress.MultiBar({
-      format: `{phase} ${pc.cyan("{bar}")} {percentage}% | {words}`,
+      format: `{phase} ${colored("cyan", "{bar}", stream)} {percentage}% | {words}`,
       barsize: 24,
       barCompleteChar: "█",
       barIncompleteChar: "░",

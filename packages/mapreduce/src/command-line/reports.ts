@@ -1,5 +1,4 @@
-import { printable } from "@quorate/runtime/command-line/internal";
-import pc from "picocolors";
+import { colored, printable } from "@quorate/runtime/command-line/internal";
 import { type InputSummary, inputSummaries } from "../executors/input-summary.ts";
 import { planned } from "../executors/job-plan.ts";
 import { jobOfStep, loadJobModule } from "../executors/job-reference.ts";
@@ -82,14 +81,14 @@ export function describeResult(result: JobResult): string {
   const { recordsIn, bytesIn, splits } = result.previous?.[0] ?? result;
   const bytesPerSecond = times.total > 0 ? (1_000 * bytesIn) / times.total : 0;
   return [
-    `${pc.green("done")}: ${result.output}`,
+    `${colored("green", "done")}: ${result.output}`,
     ...describeSteps(result),
     `  in     ${formatCount(recordsIn, "record")}, ${formatBytes(bytesIn)} in ${formatCount(splits, "split")}`,
     `  out    ${formatCount(result.recordsOut, "record")}, ${formatBytes(result.bytesOut)}`,
     `  time   ${formatDuration(times.total)} (map ${formatDuration(times.map)}, reduce ${formatDuration(times.reduce)}), ${formatBytes(bytesPerSecond)}/s`,
     `  memory ${formatBytes(result.peakRssBytes)} peak, ${formatCount(spills, "spill")}, ${formatBytes(shuffledBytes)} from map to reduce`,
     ...describeCounters(result).map((counter) => `  ${counter}`),
-    ...warnings(result).map((warning) => `${pc.yellow("warning")}: ${warning}`),
+    ...warnings(result).map((warning) => `${colored("yellow", "warning")}: ${warning}`),
   ].join("\n");
 }
 

@@ -1,28 +1,28 @@
-import { printable } from "@quorate/runtime/command-line/internal";
+import {
+  EXIT_INTERRUPTED,
+  EXIT_USAGE,
+  type Failure,
+  runCommand,
+  runProgram,
+} from "@quorate/runtime/command-line/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
-import { addVersionOption } from "@quorate/runtime/version/internal";
 import { Command } from "commander";
-import pc from "picocolors";
 import type { Job } from "../job/job.ts";
 import { MapReduceError, type MapReduceErrorCode } from "../mapreduce-error.ts";
-import { hadoopCommand, runCommand, streamingCommand } from "./commands.ts";
+import { hadoopCommand, localCommand, streamingCommand } from "./commands.ts";
 
+const NAME = "quorate-mapreduce";
 const EXIT_FAILED = 1;
-/** The arguments are wrong, or the job could not start. */
-const EXIT_USAGE = 2;
-/** The code that a shell reports after Ctrl-C. */
-const EXIT_INTERRUPTED = 130;
 
 /** Runs a command line in the form of `process.argv`, and sets `process.exitCode`. */
 export async function runCommandLine(argv: readonly string[]): Promise<void> {
-  const program = new Command("quorate-mapreduce")
-    .description("Run MapReduce jobs on this machine or on Hadoop Streaming.")
-    .exitOverride((end) => process.exit(end.exitCode === 0 ? 0 : EXIT_USAGE));
-  addVersionOption(program, argv[1]);
-  for (const command of [runCommand(), hadoopCommand(), streamingCommand()]) {
-    program.addCommand(command.copyInheritedSettings(program));
+  const program = new Command(NAME).description(
+    "Run MapReduce jobs on this machine or on Hadoop Streaming.",
+  );
+  for (const command of [localCommand(), hadoopCommand(), streamingCommand()]) {
+    program.addCommand(command);
   }
-  await program.parseAsync([...argv]).catch(reportFailure);
+  await runProgram(program, argv, explain);
 }
 
 /**
@@ -32,13 +32,11 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
 export async function runPackagedJob(job: Job, ranges?: readonly string[]): Promise<void> {
   const { runRole } = await import("./run-streaming-command.ts");
   const settings = ranges ? { quorate_ranges_json: JSON.stringify(ranges) } : {};
-  await runRole(process.argv[2] ?? "", job, settings).catch(reportFailure);
+  await runCommand(NAME, () => runRole(process.argv[2] ?? "", job, settings), explain);
 }
 
-function reportFailure(error: unknown): void {
-  const text = describeError(error).split("\n").map(printable).join("\n");
-  process.stderr.write(`${pc.red("quorate-mapreduce:")} ${text}\n`);
-  process.exitCode = exitCodeOf(error);
+function explain(error: unknown): Failure {
+  return { lines: describeError(error).split("\n"), exitCode: exitCodeOf(error) };
 }
 
 /** The errors that the job's own code can cause. */

@@ -11,7 +11,6 @@ import type { StatusPage } from "./status-page.ts";
 
 /** Runs a job on this machine until it finishes or is interrupted. @throws {MapReduceError} */
 export async function runJobCommand(path: string, given: RunArguments): Promise<void> {
-  process.stdout.on("error", ignoreClosedPipe);
   const module = pathToFileURL(resolve(path));
   const options = runOptions(given);
   if (given.dryRun) {
@@ -54,11 +53,6 @@ async function startStatusPage(
 
 function showInput(inputs: readonly InputSummary[]): void {
   process.stdout.write(`${describeInputs(inputs)}\n`);
-}
-
-/** A reader such as `head` may close standard output early, which does not fail the job. */
-function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
-  if (error.code !== "EPIPE") throw error;
 }
 
 /** The first Ctrl-C aborts the job, which cleans up. The second kills the process. */

@@ -50,6 +50,6 @@ describe("the final report", () => {
   });
 
   it("escapes control characters from the data", () => {
-    expect(describeResult({ ...RESULT, counters: { "\x1b[2J": 1 } })).toContain("\\x1b[2J: 1");
+    expect(describeResult({ ...RESULT, counters: { "\x1b[2J": 1 } })).toContain("\\u001b[2J: 1");
   });
 });

@@ -1,5 +1,5 @@
 // The command `dead-letters`.
-import { type JsonFlag, printLine, write } from "@quorate/runtime/command-output/internal";
+import { type JsonFlag, printLine, write } from "@quorate/runtime/command-line/internal";
 import type { Command } from "commander";
 import type { DeadLetters } from "../client/dead-letters.ts";
 import { bytes } from "../client/messages.ts";

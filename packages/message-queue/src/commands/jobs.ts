@@ -1,5 +1,5 @@
 // The command `jobs`.
-import { type JsonFlag, printLine, printRows } from "@quorate/runtime/command-output/internal";
+import { type JsonFlag, printLine, printRows } from "@quorate/runtime/command-line/internal";
 import { type Command, InvalidArgumentError } from "commander";
 import type { JobReference, Jobs } from "../client/jobs.ts";
 import { bytes } from "../client/messages.ts";

@@ -1,5 +1,5 @@
 // The commands `produce` and `consume`, which treat each line as one message.
-import { type JsonFlag, printLine, write } from "@quorate/runtime/command-output/internal";
+import { type JsonFlag, printLine, write } from "@quorate/runtime/command-line/internal";
 import { pause, systemClock } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { sharedController } from "../client/leader-link.ts";

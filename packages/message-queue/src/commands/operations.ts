@@ -1,4 +1,4 @@
-import { type JsonFlag, printLine, printRows } from "@quorate/runtime/command-output/internal";
+import { type JsonFlag, printLine, printRows } from "@quorate/runtime/command-line/internal";
 import type { MemberList } from "@quorate/replication/member/internal";
 import type { Command } from "commander";
 import { ConnectedQueueClient } from "../client/connected-client.ts";

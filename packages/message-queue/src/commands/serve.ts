@@ -1,4 +1,4 @@
-import { printable } from "@quorate/runtime/command-output/internal";
+import { printError } from "@quorate/runtime/command-line/internal";
 import { ReplicationError } from "@quorate/replication";
 import {
   type MemberFlags,
@@ -67,7 +67,7 @@ async function run(flags: ServeFlags, signal: AbortSignal, cleanup: CleanupStack
     host,
     insecure,
     topicDefaults: { partitions },
-    onClientError: ({ message }) => console.error(printable(message)),
+    onClientError: ({ message }) => printError(message),
     ...(advertise && { advertise }),
     ...(users && { users }),
     ...(tls && { tls: { cert: Buffer.from(tls.cert), key: Buffer.from(tls.key) } }),
@@ -156,7 +156,7 @@ function reportProblems(queue: MessageQueue): NodeJS.Timeout {
   return setInterval(() => {
     const current = queue.explain().join("; ");
     if (current === previous && current !== reported) {
-      console.error(printable(current || "the node is healthy again"));
+      printError(current || "the node is healthy again");
       reported = current;
     }
     previous = current;

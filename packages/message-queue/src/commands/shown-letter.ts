@@ -1,5 +1,5 @@
 // Dead letters as the commands of this package and of `@quorate/cluster` show them.
-import { printable } from "@quorate/runtime/command-output/internal";
+import { printable } from "@quorate/runtime/command-line/internal";
 import type { DeadLetter } from "../client/dead-letter-records.ts";
 import type { QueueClient } from "../client/queue-client.ts";
 import { valueFields } from "./value-fields.ts";

@@ -1,5 +1,5 @@
 // The commands `topics` and `groups`.
-import { type JsonFlag, printLine, printRows } from "@quorate/runtime/command-output/internal";
+import { type JsonFlag, printLine, printRows } from "@quorate/runtime/command-line/internal";
 import type { Command } from "commander";
 import type { QueueClient } from "../client/queue-client.ts";
 import type { Retention, TopicSettings } from "../core/state.ts";

@@ -1,7 +1,14 @@
 /** The commands of `quorate-replicate`. */
 import { createInterface } from "node:readline";
 import { systemFileSystem, systemRandom } from "@quorate/runtime";
-import { printable, printLine, printRows, write } from "@quorate/runtime/command-output/internal";
+import {
+  printable,
+  printError,
+  printLine,
+  printLines,
+  printRows,
+  write,
+} from "@quorate/runtime/command-line/internal";
 import {
   createFile,
   ENCRYPTED_HEAD_BYTES,
@@ -121,8 +128,8 @@ async function get([text = ""]: readonly string[], flags: Flags): Promise<void> 
       ? await callCluster(flags, "get", { path, limit })
       : await getFromBackup(flags.backup, path, limit);
   if (flags.json) return printLine(JSON.stringify(report));
-  await write(`${formatPreview(report.value).split("\n").map(printable).join("\n")}\n`);
-  if (!report.isComplete) note("Parts are omitted. Pass a longer path, or a higher --limit.");
+  await printLines(formatPreview(report.value).split("\n"));
+  if (!report.isComplete) printError("Parts are omitted. Pass a longer path, or a higher --limit.");
 }
 
 async function getFromBackup(
@@ -175,7 +182,9 @@ async function listTimers(_: readonly string[], flags: Flags): Promise<void> {
   }));
   await printRows(rows, {}, "no timers");
   if (rows.length < report.total)
-    note(`${report.total - rows.length} more are omitted. Pass --prefix, or a higher --limit.`);
+    printError(
+      `${report.total - rows.length} more are omitted. Pass --prefix, or a higher --limit.`,
+    );
 }
 
 function changeTimer(change: "rerun" | "discard" | "cancel"): Command["run"] {
@@ -278,8 +287,4 @@ function describeCluster({ clusterId, members }: ClusterReport): string {
 
 function printResult({ json }: Flags, result: object, text: string): Promise<void> {
   return printLine(json ? JSON.stringify(result) : text);
-}
-
-function note(text: string): void {
-  process.stderr.write(`${text}\n`);
 }

@@ -3,9 +3,13 @@
  *
  * @packageDocumentation
  */
-import { printable, write } from "@quorate/runtime/command-output/internal";
-import { messageOf } from "@quorate/runtime/options/internal";
-import { describeCommit, versionOf } from "@quorate/runtime/version/internal";
+import {
+  describeCommit,
+  type Failure,
+  runCommand,
+  versionOf,
+  write,
+} from "@quorate/runtime/command-line/internal";
 import { helpFor, parseCommandLine } from "./command-line.ts";
 import { EXIT } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
@@ -20,21 +24,20 @@ const EXIT_BY_CODE: ReadonlyMap<unknown, number> = new Map([
 ]);
 
 /** Runs the command in `argv`, which has the form of `process.argv`, and sets `process.exitCode`. */
-export async function runCommandLine(argv: readonly string[]): Promise<void> {
-  // The callback of the failed write reports the error.
-  process.stdout.on("error", () => {});
-  try {
-    const { words, command, args, flags } = parseCommandLine(argv.slice(2), COMMANDS, process.env);
-    if (flags.version) {
-      await write(`${versionOf(argv[1])}\n`);
-      process.stderr.write(describeCommit(argv[1]));
-    } else if (flags.help || !command) await write(helpFor(words, COMMANDS));
-    else process.exitCode = (await command.run(args, flags)) ?? 0;
-  } catch (error) {
-    const { code, name } = Object(error) as { code?: unknown; name?: unknown };
-    // The reader of the output has all it wants, as with `| head`.
-    if (code === "EPIPE") return;
-    process.stderr.write(`quorate-replicate: ${printable(messageOf(error))}\n`);
-    process.exitCode = (name !== "FileSystemError" && EXIT_BY_CODE.get(code)) || EXIT.rejected;
-  }
+export function runCommandLine(argv: readonly string[]): Promise<void> {
+  return runCommand("quorate-replicate", () => run(argv), explain);
+}
+
+async function run(argv: readonly string[]): Promise<void> {
+  const { words, command, args, flags } = parseCommandLine(argv.slice(2), COMMANDS, process.env);
+  if (flags.version) {
+    await write(`${versionOf(argv[1])}\n`);
+    process.stderr.write(describeCommit(argv[1]));
+  } else if (flags.help || !command) await write(helpFor(words, COMMANDS));
+  else process.exitCode = (await command.run(args, flags)) ?? 0;
+}
+
+function explain(error: unknown): Failure {
+  const { code, name } = Object(error) as { code?: unknown; name?: unknown };
+  return { exitCode: (name !== "FileSystemError" && EXIT_BY_CODE.get(code)) || EXIT.rejected };
 }

@@ -10,7 +10,7 @@ import { ClusterError } from "../../cluster-error.ts";
 import type { FileFormat } from "../../nodes/machines/cluster-file.ts";
 import { readAdminToken } from "../admin-token.ts";
 import type { Problem } from "../http/answers.ts";
-import { printable } from "./terminal.ts";
+import { printableStrings } from "./terminal.ts";
 
 /** The parsed options of a `gatewayCommand`. */
 export interface GatewayOptions {
@@ -127,7 +127,9 @@ export async function sendToGateway(
   const { url, response } = answer;
   const status = response.statusCode ?? 0;
   if (status === 200) return answer;
-  const problem = printable(parseObject(await bodyOf(answer, call)) ?? {}) as Partial<Problem>;
+  const problem = printableStrings(
+    parseObject(await bodyOf(answer, call)) ?? {},
+  ) as Partial<Problem>;
   const { detail } = problem;
   if (status === 400 && detail) throw new ClusterError("invalid-option", detail);
   if (status === 404 && call.namesResource && detail) {

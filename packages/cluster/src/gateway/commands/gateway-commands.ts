@@ -22,7 +22,7 @@ import {
   type ShownStatus,
   statusTables,
 } from "./status-tables.ts";
-import { asJson, printable, show } from "./terminal.ts";
+import { asJson, printableStrings, show } from "./terminal.ts";
 
 type Options = GatewayOptions & { readonly json?: true };
 
@@ -54,7 +54,10 @@ export function addGatewayCommands<Status extends ShownStatus>(
     .option("--json", "print the full status as one JSON object")
     .action(async ({ json, ...gateway }: Options) => {
       const status = await askGateway<Status>(gateway, format, "/status", "shards");
-      if (!json) print(healthLine(printable(status), printable(await alertsOf(gateway, format))));
+      if (!json)
+        print(
+          healthLine(printableStrings(status), printableStrings(await alertsOf(gateway, format))),
+        );
       show(json, status, (shown) => statusTables(shown, counted, tables?.(shown)));
     });
   addConfig(program, format);
@@ -176,7 +179,7 @@ async function changeNodes(
     print(`waiting for ${newId}: start it on its machine, if it is not running yet`);
   let printed = 0;
   const printNew = (steps: readonly string[]): void => {
-    printable(steps.slice(printed)).forEach(print);
+    printableStrings(steps.slice(printed)).forEach(print);
     printed = Math.max(printed, steps.length);
   };
   const settled = result.then(
@@ -192,7 +195,7 @@ async function changeNodes(
   }
   const { steps, ...rest } = await result;
   printNew(steps);
-  print(formatChange(printable(rest)));
+  print(formatChange(printableStrings(rest)));
 }
 
 function print(text: string): void {

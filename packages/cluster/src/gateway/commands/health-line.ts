@@ -1,4 +1,4 @@
-import pc from "picocolors";
+import { colored } from "@quorate/runtime/command-line/internal";
 import type { Alert } from "../core/alert-rules.ts";
 import { diagnose, isOutage, type Observed } from "../core/diagnosis.ts";
 import { describeProblem, remedyForAlert } from "../core/remedies.ts";
@@ -15,11 +15,13 @@ export function healthLine(status: Observed, alerts: readonly Alert[]): string {
   // A diagnosed problem wins over an alert, unless it is only a line that a node has `reported`.
   if (worst && !(alert && worst.kind === "reported")) {
     const text = describeProblem(worst, status).join(". ");
-    return isOutage(worst) ? pc.red(`Unhealthy: ${text}`) : pc.yellow(`Degraded: ${text}`);
+    return isOutage(worst)
+      ? colored("red", `Unhealthy: ${text}`)
+      : colored("yellow", `Degraded: ${text}`);
   }
-  if (alert) return pc.yellow(`Degraded: ${alert.text}. ${remedyForAlert(alert)}`);
+  if (alert) return colored("yellow", `Degraded: ${alert.text}. ${remedyForAlert(alert)}`);
   const state = planned.length === 0 ? "every process is up" : `${planned.join(", ")} as requested`;
-  return pc.green(`Healthy: ${state}, and every store has a leader.`);
+  return colored("green", `Healthy: ${state}, and every store has a leader.`);
 }
 
 function isKnown(

@@ -1,4 +1,4 @@
-import pc from "picocolors";
+import { colored } from "@quorate/runtime/command-line/internal";
 import type { ClusterStatus } from "../../nodes/cluster-status.ts";
 import type { NodeStatus, ShardStatus } from "../../nodes/node-status.ts";
 import type { StoreSize } from "../../nodes/node-report.ts";
@@ -54,7 +54,7 @@ export function statusTables(
   if (parts.length > 0) tables.push(partTable(parts), ...parts.flatMap(backlogTable));
   if (services.length > 0) tables.push(serviceTable(services));
   for (const name of unavailableServices(services)) {
-    tables.push(pc.red(`${name} has no healthy instance`));
+    tables.push(colored("red", `${name} has no healthy instance`));
   }
   if (backgroundProcesses.length > 0) tables.push(backgroundTable(backgroundProcesses));
   return [...tables, ...more, ...changing, ...waiting].join("\n");
@@ -64,7 +64,7 @@ function shardTable(shards: readonly ShownShard[], counted: string | undefined):
   const head = ["shard", "leader", "term", "committed"];
   const rows = shards.map((shard) => {
     const log = [shard.term, shard.commitIndex].map((value) => formatFor([shard], value));
-    return [shard.name, shard.leader ?? pc.red("none"), ...log];
+    return [shard.name, shard.leader ?? colored("red", "none"), ...log];
   });
   const all = ["all", "", "", ""];
   const addColumn = (name: string, cells: readonly string[], summary: string): void => {
@@ -99,17 +99,20 @@ function shardTable(shards: readonly ShownShard[], counted: string | undefined):
   const hasTotals = all.slice(1).some((cell) => cell !== "");
   const legends = ["committed: log entries, including the empty ones that the algorithm adds"];
   if (hasTotals) legends.push("×: ratio of the fullest shard to the mean");
-  return [tableOf(head, hasTotals ? [...rows, all] : rows), ...legends.map(pc.dim)].join("\n");
+  return [
+    tableOf(head, hasTotals ? [...rows, all] : rows),
+    ...legends.map((legend) => colored("dim", legend)),
+  ].join("\n");
 }
 
 function partTable(parts: readonly PartStatus[]): string {
   const rows = parts.map(({ name, leader = "-", isLeaderMissing, nodes }) => [
     name,
-    isLeaderMissing ? pc.red("none") : leader,
+    isLeaderMissing ? colored("red", "none") : leader,
     nodes.join(", "),
   ]);
   const legend = "coordination: the store of locks, registrations and file metadata";
-  return `${tableOf(["part", "leader", "reported by"], rows)}\n${pc.dim(legend)}`;
+  return `${tableOf(["part", "leader", "reported by"], rows)}\n${colored("dim", legend)}`;
 }
 
 function backlogTable({ backlog = [] }: PartStatus): string[] {
@@ -120,7 +123,7 @@ function backlogTable({ backlog = [] }: PartStatus): string[] {
   });
   const table = tableOf(["topic", "group", ...JOB_STATES, "dead"], rows);
   const more = backlog.length - rows.length;
-  return more > 0 ? [table, pc.dim(`--json also lists ${more} more groups`)] : [table];
+  return more > 0 ? [table, colored("dim", `--json also lists ${more} more groups`)] : [table];
 }
 
 /** Lists the fullest shards, because a cluster can have many. */
@@ -133,11 +136,13 @@ function sizeTable(shards: readonly ShownShard[]): string {
       size.name,
       inBytes(size.bytes),
       inBytes(size.quotaBytes),
-      size.isFull ? pc.red("full") : percent(used(size)),
+      size.isFull ? colored("red", "full") : percent(used(size)),
     ]);
   const table = tableOf(["store", "size", "quota", "used %"], rows.slice(0, MAX_SIZE_ROWS));
   const more = rows.length - MAX_SIZE_ROWS;
-  return more > 0 ? `${table}\n${pc.dim(`--json also lists the ${more} smaller stores`)}` : table;
+  return more > 0
+    ? `${table}\n${colored("dim", `--json also lists the ${more} smaller stores`)}`
+    : table;
 }
 
 /**
@@ -175,7 +180,7 @@ function backgroundTable(processes: readonly BackgroundStatus[]): string {
 function downReasons(processes: readonly ShownProcess[]): string[] {
   return processes.flatMap(({ id, state, reason, isAwaited, isRestarting }) => {
     if (state === "up" || reason === undefined || isRestarting) return [];
-    return [(isAwaited ? pc.yellow : pc.red)(`${id}: ${reason}`)];
+    return [colored(isAwaited ? "yellow" : "red", `${id}: ${reason}`)];
   });
 }
 
@@ -199,15 +204,15 @@ function serviceTable(services: readonly ServiceStatus[]): string {
       [...counts, ["all", "", picks, "", ...others]],
     ),
     tableOf(["service", "queue", "process", "transmit", "p99 ms", "restarts", "pid"], times),
-    pc.dim("queue, process and transmit are means in ms; together they are the latency"),
+    colored("dim", "queue, process and transmit are means in ms; together they are the latency"),
   ].join("\n");
 }
 
 function stateOf({ state, isSlow, isAwaited, isRestarting }: ShownProcess): string {
-  if (isRestarting) return pc.yellow("restarting");
-  if (isAwaited) return pc.yellow("awaited");
-  if (isSlow) return pc.yellow("slow");
-  return state === "up" || state === "healthy" ? pc.green(state) : pc.red(state);
+  if (isRestarting) return colored("yellow", "restarting");
+  if (isAwaited) return colored("yellow", "awaited");
+  if (isSlow) return colored("yellow", "slow");
+  return state === "up" || state === "healthy" ? colored("green", state) : colored("red", state);
 }
 
 function percent(share: number): string {

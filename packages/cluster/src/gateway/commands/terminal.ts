@@ -1,24 +1,20 @@
 import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { printable } from "@quorate/runtime/command-line/internal";
 import Table from "cli-table3";
 import { aroundProcessOutput } from "../../supervisor/process-output.ts";
 import type { StopSignal } from "../../supervisor/stop-signal.ts";
-import { printable } from "../../supervisor/terminal-text.ts";
+import { printableStrings } from "../../supervisor/terminal-text.ts";
 
-export { grouped, printable } from "../../supervisor/terminal-text.ts";
-
-/** Characters that a terminal may interpret, and that `JSON.stringify` does not escape. */
-const UNSAFE_IN_JSON = /[\u007F-\u009F\u061C\u200E\u200F\u2028-\u202E\u2066-\u2069]/g;
+export { grouped, printableStrings } from "../../supervisor/terminal-text.ts";
 
 /** Serializes a value as one line of JSON, with unsafe characters escaped. */
 export function asJson(value: unknown): string {
-  const escaped = (character: string): string =>
-    `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  return JSON.stringify(value).replaceAll(UNSAFE_IN_JSON, escaped);
+  return printable(JSON.stringify(value));
 }
 
-/** Prints `value` as JSON if `json` is set, and otherwise prints `format(printable(value))`. */
+/** Prints `value` as JSON if `json` is set, and otherwise prints `format(printableStrings(value))`. */
 export function show<T>(json: boolean | undefined, value: T, format: (value: T) => string): void {
-  process.stdout.write(`${json ? asJson(value) : format(printable(value))}\n`);
+  process.stdout.write(`${json ? asJson(value) : format(printableStrings(value))}\n`);
 }
 
 /**

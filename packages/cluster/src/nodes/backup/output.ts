@@ -1,6 +1,7 @@
+import { printable, printError } from "@quorate/runtime/command-line/internal";
 import { QuorateError } from "@quorate/runtime/errors";
 import { ClusterError } from "../../cluster-error.ts";
-import { grouped, printable } from "../../supervisor/terminal-text.ts";
+import { grouped } from "../../supervisor/terminal-text.ts";
 import type { Counts } from "./backup-cluster.ts";
 
 export function print(line: string): void {
@@ -8,7 +9,7 @@ export function print(line: string): void {
 }
 
 export function printWarning(message: string): void {
-  process.stderr.write(`Warning: ${printable(message)}\n`);
+  printError(`Warning: ${message}`);
 }
 
 export function printList(heading: string, items: readonly string[]): void {

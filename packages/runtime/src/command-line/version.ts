@@ -1,9 +1,9 @@
-/** The `--version` option of the commands. It is apart from `/internal`, which browsers can load. */
+/** The `--version` option of the commands. */
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 /** The part of commander's `Command` that the option needs. */
-interface Program {
+export interface VersionedProgram {
   version(version: string, flags: string, description: string): unknown;
   on(event: string, listener: () => void): unknown;
 }
@@ -12,7 +12,7 @@ interface Program {
  * Adds `--version`, which prints the version of the package that contains `script`. The package's
  * commit follows on standard error, so that a script reads only the version.
  */
-export function addVersionOption(program: Program, script: string | undefined): void {
+export function addVersionOption(program: VersionedProgram, script: string | undefined): void {
   const commit = describeCommit(script);
   if (commit !== "") {
     // Commander exits as soon as it has printed the version.

@@ -1,22 +1,31 @@
-/**
- * Writes the results of a command without letting stored data control the terminal.
- *
- * @packageDocumentation
- */
+/** Writes the results of a command without letting stored data control the terminal. */
+import { styleText } from "node:util";
 
 export interface JsonFlag {
   readonly json?: true;
 }
 
 /**
- * Escapes control characters other than tab, and the characters that reorder text. The escapes are
- * JSON's, so JSON stays valid.
+ * Escapes control characters other than tab, line and paragraph separators, and the characters that
+ * reorder text. The escapes are JSON's, so JSON stays valid.
  */
 export function printable(text: string): string {
   return text.replaceAll(
-    /[^\P{Cc}\t]|\p{Bidi_Control}/gu,
+    /[^\P{Cc}\t]|[\p{Bidi_Control}\p{Zl}\p{Zp}]/gu,
     (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
+}
+
+/**
+ * Styles text if `stream` is a terminal with colors, or if `FORCE_COLOR` is set. `NO_COLOR`
+ * overrides both, whereas `styleText` alone prefers `FORCE_COLOR`.
+ */
+export function colored(
+  style: "bold" | "cyan" | "dim" | "green" | "red" | "yellow",
+  text: string,
+  stream: NodeJS.WriteStream = process.stdout,
+): string {
+  return process.env["NO_COLOR"] ? text : styleText(style, text, { stream });
 }
 
 /** Resolves when the output is written, and rejects if it cannot be, as on a full disk. */
@@ -28,6 +37,15 @@ export function write(output: string | Uint8Array): Promise<void> {
 
 export function printLine(line: string): Promise<void> {
   return write(`${printable(line)}\n`);
+}
+
+export function printLines(lines: readonly string[]): Promise<void> {
+  return write(lines.map((line) => `${printable(line)}\n`).join(""));
+}
+
+/** Prints a line to standard error. */
+export function printError(line: string): void {
+  process.stderr.write(`${printable(line)}\n`);
 }
 
 /** Prints rows that all have the same keys, as a table or as a JSON array. */

@@ -1,8 +1,3 @@
-/**
- * Functions that the command-line programs of Quorate packages share.
- *
- * @packageDocumentation
- */
 import { readFileSync } from "node:fs";
 import nodeModule from "node:module";
 
@@ -90,11 +85,4 @@ async function canLink(url: string): Promise<boolean> {
   const probeUrl = `data:text/javascript,${encodeURIComponent(probe)}`;
   const thrown = await importNatively(probeUrl).catch((error: unknown) => error);
   return (thrown as Error).message === "linked";
-}
-
-/** Escapes control characters other than tab, so that data cannot send commands to the terminal. */
-export function printable(text: string): string {
-  return text.replace(/[^\P{Cc}\t]/gu, (character) => {
-    return `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`;
-  });
 }
