@@ -19,7 +19,7 @@ describe.each([
     onTestFinished(() => warn.mockRestore());
     const cluster = new MemberCluster(consensus);
     const { clock, network } = cluster;
-    if (!hasId) for (const address of peers) cluster.withoutClusterId.add(address);
+    cluster.withholdsClusterId = !hasId;
     await cluster.create(peers);
     for (const address of joiners) await cluster.start(address, { peers });
     await clock.advance(2_000);
@@ -132,7 +132,7 @@ describe.each([
       await start(added);
       await wipe([A, B]);
       expect(idOf(D)).toBeUndefined();
-      cluster.withoutClusterId.clear();
+      cluster.withholdsClusterId = false;
       cutOff(added, peers);
       await clock.advance(3_000);
       await start(peers);
@@ -154,7 +154,7 @@ describe.each([
     await clock.until(cluster.node(E).log.takeSnapshot());
     await cluster.stop(E);
     await wipe(peers);
-    cluster.withoutClusterId.clear();
+    cluster.withholdsClusterId = false;
     cutOff(added, peers);
     await clock.advance(3_000);
     await start(peers);
@@ -175,7 +175,7 @@ describe.each([
     const { cluster, clock, network, cutOff, idOf, explain } = await grow([D], false);
     cutOff([D], peers);
     await clock.until(cluster.node(A).remove(D));
-    cluster.withoutClusterId.clear();
+    cluster.withholdsClusterId = false;
     await clock.advance(8_000);
     expect([idOf(A), idOf(D)]).toEqual([expect.any(String), undefined]);
     network.heal();
@@ -195,7 +195,7 @@ describe.each([
     await cluster.stop(C);
     await clock.advance(2_000);
     await clock.until(cluster.node(A).remove(C));
-    cluster.withoutClusterId.clear();
+    cluster.withholdsClusterId = false;
     await clock.advance(5_000);
     await expect(start([C])).rejects.toThrow(/no longer a member/);
   });

@@ -38,8 +38,8 @@ export class MemberCluster {
   readonly clock: VirtualClock = new VirtualClock();
   readonly network: MemoryNetwork;
   readonly running: Map<string, Member<Lines>> = new Map();
-  /** The cluster IDs and greetings that these nodes send are lost. */
-  readonly withoutClusterId: Set<string> = new Set();
+  /** While set, no leader proposes a cluster ID, as in an early release. */
+  withholdsClusterId = false;
   readonly #consensus: Consensus;
   readonly #seed: string;
   readonly #disks = new Map<string, MemoryFileSystem>();
@@ -76,12 +76,12 @@ export class MemberCluster {
     const member = await startMember(
       { directory: "/data", listen: address, ...options },
       {
-        consensus,
+        consensus: this.#withholding(consensus),
         machine: new Lines(),
         clock: this.clock,
         random: seededRandom(`${this.#seed}/${this.#starts++}`),
         fileSystem: this.disk(address),
-        createTransport: (name) => this.#transport(name),
+        createTransport: (name) => this.network.transport(name),
       },
     );
     this.running.set(address, member);
@@ -124,12 +124,14 @@ export class MemberCluster {
     return (await this.clock.until(reading)).value;
   }
 
-  #transport(name: string) {
-    const transport = this.network.transport(name);
-    const send = transport.send.bind(transport);
-    transport.send = (to, protocol, ...rest) =>
-      (this.withoutClusterId.has(name) && protocol.endsWith("/cluster")) ||
-      send(to, protocol, ...rest);
-    return transport;
+  #withholding(consensus: Consensus): Consensus {
+    return {
+      name: consensus.name,
+      createNode: (options, dependencies) => {
+        const node = consensus.createNode(options, dependencies);
+        node.withholdsClusterId = () => this.withholdsClusterId;
+        return node;
+      },
+    };
   }
 }

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Ledger } from "@quorate/replication/compliance";
-import { bootAsEarlierRelease, identityCases } from "@quorate/test-kit/log-cases";
+import { bootWithoutId, identityCases } from "@quorate/test-kit/log-cases";
 import { createMemoryNetwork } from "@quorate/transport";
 import { expect, it, onTestFinished } from "vitest";
 import { createRaftNode, recoverRaft } from "../src/index.ts";
@@ -302,14 +302,13 @@ it("voters that joined later still detect lost data after a restart", async () =
 it("empty voters do not elect a survivor without a cluster ID that they heard before each other", async () => {
   const cluster = new VirtualRaftCluster(3, () => new Ledger());
   const voters = ["n1", "n2", "n4"];
-  for (const name of voters)
-    await bootAsEarlierRelease(cluster, name, undefined, undefined, voters);
+  for (const name of voters) await bootWithoutId(cluster, name, undefined, undefined, voters);
   await cluster.leader();
   await cluster.pass(200);
   await cluster.settled(cluster.stop());
   cluster.network.partition("n1", "n2");
   const { disk } = cluster.members[2]!;
-  const survivor = await bootAsEarlierRelease(cluster, "n4", disk, undefined, voters);
+  const survivor = await bootWithoutId(cluster, "n4", disk, undefined, voters);
   const { term } = survivor.log.status();
   for (const name of ["n1", "n2"])
     await cluster.boot(name, undefined, (log) => log.trustBlankMajority!());

@@ -94,6 +94,13 @@ export class DrivenLog<
   #ended: Promise<void> | undefined;
   #ticking: Ticking | undefined;
   #firstElection: FirstElection | undefined;
+  /**
+   * While it returns true, this node proposes no cluster ID. Tests and simulations set it, to
+   * produce the data of releases that had none.
+   *
+   * @internal
+   */
+  withholdsClusterId?: () => boolean;
   /** Caches the formatted ID, because servers call `status` for every request. */
   #clusterId: { readonly term: number; readonly text: string } | undefined;
 
@@ -445,6 +452,7 @@ export class DrivenLog<
       view: () => memberViewOf(this.status()),
       log: this,
       startAdmission,
+      withholdsClusterId: () => this.withholdsClusterId?.() === true,
       ready: (ready) => this.#carryOut(ready),
       failed: (code, cause) => this.#fail(code, cause),
       foundForeign: (peer) => this.foundForeign(peer),
@@ -453,10 +461,10 @@ export class DrivenLog<
   }
 
   #carryOut(ready: Ready<Message, Write>): void {
-    const { engine, applier, readIndexes, snapshots, upgrade } = this.#running!;
+    const { engine, applier, readIndexes, snapshots, idProposer } = this.#running!;
     const { server } = engine.core;
     // This comes first, so that the cluster ID precedes anything that a leader listener proposes.
-    upgrade.update();
+    idProposer.update();
     if (this.#leaderWatch.look(server.leader, server.term)) this.#leaderChanged(server);
     this.#proposals.sent(
       ready.committed.length > 0 ? ready.firstCommittedIndex + ready.committed.length - 1 : 0,
@@ -527,7 +535,7 @@ export class DrivenLog<
     this.#running?.unwatchLeaderExit();
     this.#running?.unwatchArrivals?.();
     this.#running?.gate.stop();
-    this.#running?.upgrade.stop();
+    this.#running?.idProposer.stop();
     this.#leaderWatch.look(undefined, 0);
     this.#proposals.settleAll("stopped");
     this.ended();

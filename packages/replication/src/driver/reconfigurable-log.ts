@@ -98,6 +98,8 @@ export interface ReconfigurableNode<
    * @internal
    */
   trustBlankMajority?(): void;
+  /** Same as `DrivenLog.withholdsClusterId`. @internal */
+  withholdsClusterId?: () => boolean;
 }
 
 /** Returns the voters after `change`. */

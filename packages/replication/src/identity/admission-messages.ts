@@ -1,4 +1,4 @@
-/** The wire format of `Admission`. New fields go at the end, where release 0.2.0 ignores them. */
+/** The wire format of `Admission`. New fields go at the end, where earlier releases ignore them. */
 import { ByteReader } from "../core/byte-reader.ts";
 import { ByteWriter } from "../core/byte-writer.ts";
 import type { LogPosition } from "../core/entry.ts";

@@ -29,25 +29,21 @@ function withMajority(log: Node): void {
   log.trustBlankMajority!();
 }
 
-/**
- * Makes a node look like a release without cluster IDs, which has no listener for that protocol.
- */
-export async function bootAsEarlierRelease(
+/** Starts a node that proposes no cluster ID, and so writes data like that of an early release. */
+export function bootWithoutId(
   cluster: Cluster,
-  ...node: Parameters<Cluster["boot"]>
+  ...[name, disk, prepare, voters]: Parameters<Cluster["boot"]>
 ): Promise<Member> {
-  const { network } = cluster;
-  const create = network.transport.bind(network);
-  network.transport = (...args) => {
-    const transport = create(...args);
-    const onMessage = transport.onMessage.bind(transport);
-    transport.onMessage = (protocol, listener) =>
-      protocol.endsWith("/cluster") ? () => {} : onMessage(protocol, listener);
-    return transport;
+  const withholdId = (log: Node): void => {
+    log.withholdsClusterId = () => true;
+    prepare?.(log);
   };
-  const member = await cluster.boot(...node);
-  network.transport = create;
-  return member;
+  return cluster.boot(name, disk, withholdId, voters);
+}
+
+/** Lets the nodes of `bootWithoutId` propose an ID. */
+function allowId(cluster: Cluster): void {
+  for (const { log } of cluster.members) log.withholdsClusterId = () => false;
 }
 
 /**
@@ -87,20 +83,22 @@ export function identityCases(
       await cluster.stop();
     });
 
-    it("is assigned only after the last member of an earlier release is upgraded", async () => {
+    it("is assigned to data that has none, also while a member is down", async () => {
       const cluster = newCluster(3);
-      await cluster.boot("n1");
-      await cluster.boot("n2");
-      const old = await bootAsEarlierRelease(cluster, "n3");
-      const sessionId = await resultOf(cluster, old.log.openSession({ forward: true, nonce: 1 }));
-      expect(sessionId).toBeLessThanOrEqual((await cluster.leader()).log.status().lastIndex);
-      await old.stop();
+      for (const name of ["n1", "n2", "n3"]) await bootWithoutId(cluster, name);
+      const leader = await cluster.leader();
+      const sessionId = await resultOf(cluster, leader.log.openSession({ nonce: 1 }));
       await cluster.pass(1_000);
       expect(cluster.members.map(idOf)).toEqual([undefined, undefined, undefined]);
-      const upgraded = await cluster.boot("n3", old.disk);
-      await cluster.until(() => cluster.members.every(idOf));
+      await cluster.stop();
+      const disks = cluster.members.map(({ disk }) => disk);
+      const first = await cluster.boot("n1", disks[0]);
+      await cluster.boot("n2", disks[1]);
+      await cluster.until(() => idOf(first) !== undefined);
+      const late = await cluster.boot("n3", disks[2]);
+      await cluster.until(() => idOf(late) === idOf(first));
       const session = { sessionId, sequence: 1, answeredBelow: 1 };
-      await resultOf(cluster, upgraded.log.propose(bytes("a"), { session, forward: true }));
+      await resultOf(cluster, late.log.propose(bytes("a"), { session, forward: true }));
       await cluster.stop();
     });
   });
@@ -147,9 +145,9 @@ export function identityCases(
   describe("a node that has entries but no cluster ID", () => {
     async function withoutId(options?: object): Promise<Cluster> {
       const cluster = newCluster(3, options);
-      await cluster.boot("n1");
-      await cluster.boot("n2");
-      await commit(cluster, await bootAsEarlierRelease(cluster, "n3"), "ours");
+      await bootWithoutId(cluster, "n1");
+      await bootWithoutId(cluster, "n2");
+      await commit(cluster, await bootWithoutId(cluster, "n3"), "ours");
       await cluster.until(() => cluster.members.every(({ machine }) => machine.lines.length > 0));
       return cluster;
     }
@@ -184,12 +182,10 @@ export function identityCases(
     it("restarts after a crash between learning the ID and storing it, despite a snapshot", async () => {
       const cluster = await withoutId();
       const stall = Promise.withResolvers<void>();
-      const old = cluster.members[2]!;
-      await old.stop();
       const leader = await cluster.leader();
       leader.disk.onOperation = ({ path }) =>
         idOf(leader) && !path.includes("snapshots") ? stall.promise : undefined;
-      await cluster.boot("n3", old.disk);
+      allowId(cluster);
       await cluster.until(() => idOf(leader) !== undefined);
       const taking = leader.log.takeSnapshot();
       await cluster.pass(10);
@@ -208,14 +204,12 @@ export function identityCases(
     /** Isolates a follower while the others get the ID, and the leader compacts its log. */
     async function withLaggingFollower(): Promise<readonly [Cluster, Member]> {
       const cluster = await withoutId({ catchUpEntries: 0, catchUpBytes: 0 });
-      const old = cluster.members[2]!;
-      await old.stop();
       const leader = await cluster.leader();
       await commit(cluster, leader, "more");
       await cluster.pass(100);
       const follower = cluster.members.find((member) => member !== leader)!;
-      await cluster.boot("n3", old.disk);
       cluster.isolate(follower.name);
+      allowId(cluster);
       await cluster.until(() => idOf(leader) !== undefined);
       await commit(cluster, leader, "missed");
       await cluster.settled(leader.log.takeSnapshot());
@@ -247,11 +241,11 @@ export function identityCases(
     /** Adds n4, which then leads, while the `absent` nodes are down. */
     async function withAddedLeader(...absent: number[]): Promise<Cluster> {
       const cluster = newCluster(3);
-      for (const name of ["n1", "n2", "n3"]) await bootAsEarlierRelease(cluster, name);
+      for (const name of ["n1", "n2", "n3"]) await bootWithoutId(cluster, name);
       await commit(cluster, await cluster.leader(), "first");
       await cluster.pass(200);
       for (const at of absent) await cluster.settled(cluster.members[at]!.stop());
-      const added = await bootAsEarlierRelease(cluster, "n4");
+      const added = await bootWithoutId(cluster, "n4");
       const { log } = await cluster.leader();
       await resultOf(cluster, log.reconfigure({ add: "n4" }));
       await cluster.settled(log.transferLeadership("n4"));
@@ -262,7 +256,7 @@ export function identityCases(
 
     it("leads a voter that missed the addition", async () => {
       const cluster = await withAddedLeader(0);
-      const { machine } = await bootAsEarlierRelease(cluster, "n1", cluster.members[0]!.disk);
+      const { machine } = await bootWithoutId(cluster, "n1", cluster.members[0]!.disk);
       await cluster.until(() => machine.lines.includes("second"));
       expect(machine.lines).toEqual(["first", "second"]);
       await cluster.settled(cluster.stop());
@@ -274,14 +268,14 @@ export function identityCases(
         const cluster = await withAddedLeader();
         await cluster.settled(cluster.stop());
         for (const name of ["n1", "n2"])
-          await bootAsEarlierRelease(cluster, name, undefined, withMajority);
+          await bootWithoutId(cluster, name, undefined, withMajority);
         await commit(cluster, await cluster.leader(), "new");
         cluster.network.partition("n1", "n2");
         for (const member of event === "restart" ? cluster.members.slice(0, 2) : []) {
           await cluster.settled(member.stop());
-          await bootAsEarlierRelease(cluster, member.name, member.disk);
+          await bootWithoutId(cluster, member.name, member.disk);
         }
-        const survivor = await bootAsEarlierRelease(cluster, "n4", cluster.members[3]!.disk);
+        const survivor = await bootWithoutId(cluster, "n4", cluster.members[3]!.disk);
         await cluster.pass(3_000);
         expect(survivor.log.status().role).not.toBe("leader");
         cluster.heal();

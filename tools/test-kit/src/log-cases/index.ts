@@ -2,7 +2,7 @@ export { arrivalCases } from "./arrival-cases.ts";
 export { batchingCases } from "./batching-cases.ts";
 export { driverFaultCases } from "./driver-fault-cases.ts";
 export { electionCases } from "./election-cases.ts";
-export { bootAsEarlierRelease, identityCases } from "./identity-cases.ts";
+export { bootWithoutId, identityCases } from "./identity-cases.ts";
 export { lostWritesCases } from "./lost-writes-cases.ts";
 export { memberCases } from "./member-cases.ts";
 export { membershipSafetyCases } from "./membership-safety-cases.ts";

@@ -89,7 +89,7 @@ class LifecycleRun implements SwarmRun<Pod> {
   /** Whether `peers` grows with the cluster, or keeps naming the first nodes. */
   #peersGrow: boolean;
   #isDisasterDue: boolean;
-  /** Whether greetings are lost until the disaster, which keeps the cluster from getting an ID. */
+  /** Whether the cluster has no ID until the disaster, like the data of an early release. */
   readonly #withholdsId: boolean;
   /**
    * Whether the initial voters' storage IDs are also kept from the later members. These then know
@@ -363,6 +363,10 @@ class LifecycleRun implements SwarmRun<Pod> {
     this.#context.replace(name, (pod) => pod === instance);
   }
 
+  get #isIdWithheld(): boolean {
+    return this.#withholdsId && this.#isDisasterDue && !this.#context.core;
+  }
+
   #losingMessages(name: string, transport: Transport): Transport {
     const { clock } = this.#context.world;
     const firstSentMs = new Map<string, number>();
@@ -371,7 +375,6 @@ class LifecycleRun implements SwarmRun<Pod> {
       if (this.#context.core) return false;
       if (PLAIN_PROTOCOL.test(protocol)) return this.#disaster?.isElectionStalled ?? false;
       if (!protocol.endsWith("/cluster")) return false;
-      if (this.#isDisasterDue) return this.#withholdsId;
       if (!isRecovered || frame[0] !== CONSENSUS_FRAME) return false;
       if (!this.#announcesEra?.(frame.subarray(FRAME_HEAD_BYTES))) return false;
       if (!firstSentMs.has(to)) firstSentMs.set(to, clock.now());
@@ -433,7 +436,7 @@ class LifecycleRun implements SwarmRun<Pod> {
         log: this.#log,
       },
       {
-        consensus: observed(this.#consensus, pod),
+        consensus: observed(this.#consensus, pod, () => this.#isIdWithheld),
         machine: checkedMachine(isRival ? [] : this.#history),
         clock,
         random,
@@ -456,11 +459,12 @@ class LifecycleRun implements SwarmRun<Pod> {
 }
 
 /** Lets `pod` report its status, and whether its node has started as an initial voter. */
-function observed(consensus: Consensus, pod: Pod): Consensus {
+function observed(consensus: Consensus, pod: Pod, withholdsId: () => boolean): Consensus {
   return {
     name: consensus.name,
     createNode(options, dependencies) {
       const node = consensus.createNode(options, dependencies);
+      node.withholdsClusterId = withholdsId;
       pod.isInitialVoter = () => !options.joined && node.status().role !== "stopped";
       pod.watch.status = () => node.status();
       return node;
