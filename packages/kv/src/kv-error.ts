@@ -7,7 +7,7 @@ import { Validator } from "@quorate/runtime/options/internal";
  *
  * - `malformed`: the bytes are not a valid command.
  * - `unsupported-version`: the command was encoded by a later version of this package, or a node
- *   runs a version that does not know it. `explain()` on the leader then names that node.
+ *   runs an unsupported release. `explain()` on the leader then names that node.
  * - `empty-key`: a key is empty.
  * - `duplicate-key`: a transaction puts a key twice, or both puts and deletes it.
  * - `too-many-operations`: more than `MAX_OPERATIONS`, counting nested transactions.

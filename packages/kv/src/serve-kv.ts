@@ -5,7 +5,6 @@ import {
   ReplicationError,
 } from "@quorate/replication";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
-import { unsupportedRelease } from "@quorate/runtime/internal";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { inTrace } from "@quorate/runtime/tracing/internal";
 import type { TraceHeaders } from "@quorate/runtime/tracing";
@@ -13,16 +12,15 @@ import { batchTraces } from "@quorate/transport/internal";
 import type { Transport } from "@quorate/transport";
 import { ReplyBatch, errorReply } from "./reply-batch.ts";
 import { serveExports } from "./backup/serve-exports.ts";
-import { trivialRead } from "./client/stream-silence.ts";
-import { isFromNewerClient, versionedNameOf } from "./command-versions.ts";
+import { isFromNewerClient } from "./command-versions.ts";
 import { holdsOf, WriteGate } from "./cut/write-gate.ts";
 import { ENVIRONMENT_RULES } from "./environment-rules.ts";
 import { HistoryTrimmer } from "./history-trimmer.ts";
-import { KvError, validate } from "./kv-error.ts";
+import { validate } from "./kv-error.ts";
 import type { KvStateMachine } from "./kv-state-machine.ts";
 import { type KeepAlivesOutcome, LeaseKeeper } from "./lease/lease-keeper.ts";
 import { encodeReplies } from "./protocol/reply-codec.ts";
-import { FIRST_VERSION, type Reply, MAX_REPLY_BYTES, type Request } from "./protocol/protocol.ts";
+import { type Reply, MAX_REPLY_BYTES, type Request } from "./protocol/protocol.ts";
 import { decodeRequests } from "./protocol/request-codec.ts";
 import { identityOf } from "./protocol/store-identity.ts";
 import { protocolOf, STORE_NAME } from "./protocol/store-protocol.ts";
@@ -37,8 +35,6 @@ const MAX_WATCH_MESSAGE_BYTES = 4_194_304;
 const DRAIN_TIMEOUT_MS = 5_000;
 /** A log that has ignored a request's timeout for this long is stuck. */
 const STUCK_AFTER_MS = 100;
-/** A client of 0.2.0 sends this to a node whose stream is silent, and needs only some reply. */
-const FIRST_VERSION_PROBE = Buffer.from(trivialRead()).fill(FIRST_VERSION, 0, 1);
 const UNSUPPORTED: Reply = { kind: "refused", code: "unsupported-version" };
 const KEY_TOO_LARGE: Reply = { kind: "refused", code: "key-too-large" };
 
@@ -91,7 +87,7 @@ export interface KvServer extends AsyncDisposable {
    * transport afterwards.
    */
   stop(): Promise<void>;
-  /** Reports a full store, and the nodes whose version caused a command to be rejected. */
+  /** Reports a full store, and the nodes whose release is too old for writes to be accepted. */
   explain(): string[];
 }
 
@@ -163,9 +159,7 @@ export function serveKv(
     for (const cleanup of cleanups.splice(0)) cleanup();
   };
   try {
-    cleanups.push(
-      transport.onRequest(protocol, (from, bytes) => handleMessage(served, from, bytes)),
-    );
+    cleanups.push(transport.onRequest(protocol, (_from, bytes) => handleMessage(served, bytes)));
     cleanups.push(transport.onStream(protocol, (_from, stream) => watchServer.serve(stream)));
     cleanups.push(transport.onRequest(holdsOf(protocol), (_from, bytes) => gate.handle(bytes)));
     cleanups.push(serveExports(log, transport, protocol, clock));
@@ -179,21 +173,12 @@ export function serveKv(
   };
   return Object.assign(close, {
     stop,
-    explain: () => [...log.machine.explain(), ...settings.versions.explain()],
+    explain: () => [...log.machine.explain(), ...settings.explain()],
     [Symbol.asyncDispose]: stop,
   });
 }
 
-function handleMessage(
-  served: Served,
-  from: string,
-  message: Uint8Array,
-): Promise<Uint8Array> | Uint8Array {
-  if (message[0] === FIRST_VERSION) {
-    if (FIRST_VERSION_PROBE.equals(message)) return encodeReplies([], 0);
-    // Such a client cannot decode a reply, but it reports the error of a handler.
-    throw new KvError("unsupported-version", unsupportedRelease(`client "${from}"`));
-  }
+function handleMessage(served: Served, message: Uint8Array): Promise<Uint8Array> | Uint8Array {
   try {
     const { maxReplyBytes, requests } = decodeRequests(message);
     const maxBytes = Math.min(maxReplyBytes, MAX_REPLY_BYTES);
@@ -274,9 +259,7 @@ function handleRequest(
       if (isFromNewerClient(command)) return Promise.resolve(UNSUPPORTED);
       if (log.machine.exceedsEngine(command)) return Promise.resolve(KEY_TOO_LARGE);
       if (log.machine.hasRecordedSettings) return write();
-      const name = versionedNameOf(command);
-      if (name === undefined && !log.machine.isUnused) return write();
-      return refusalWithoutSettings(served, name, timeoutMs).then((refusal) => refusal ?? write());
+      return recordSettings(served, timeoutMs).then((refusal) => refusal ?? write());
     }
     case "open-session": {
       const { nonce } = request;
@@ -291,23 +274,15 @@ function handleRequest(
   }
 }
 
-/**
- * Prepares a write to a store that is new, or may have members of earlier versions. Returns a reply
- * if the write must not be proposed.
- *
- * @param name The command's name, unless every version knows it.
- */
-async function refusalWithoutSettings(
+/** Records the store's settings before a write. Returns a reply if the write must not be proposed. */
+async function recordSettings(
   { log, settings }: Served,
-  name: string | undefined,
   timeoutMs: number,
 ): Promise<Reply | undefined> {
   const recording = log.status().role === "leader" ? await settings.record(timeoutMs) : "failed";
-  if (recording === "failed") {
-    return { kind: "rejected", reason: "not-leader", leader: log.status().leader };
-  }
-  if (recording === "recorded" || name === undefined) return undefined;
-  return name === "configure" || settings.versions.obstacleTo(name) ? UNSUPPORTED : undefined;
+  if (recording === "recorded") return undefined;
+  if (recording === "unsupported") return UNSUPPORTED;
+  return { kind: "rejected", reason: "not-leader", leader: log.status().leader };
 }
 
 async function read(

@@ -1,6 +1,7 @@
 import { type ReplicatedLog, ReplicationError } from "@quorate/replication";
 import { VersionGate } from "@quorate/replication/internal";
 import type { Clock, Timer } from "@quorate/runtime";
+import { unsupportedRelease } from "@quorate/runtime/internal";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Transport } from "@quorate/transport";
 import {
@@ -11,15 +12,15 @@ import {
 } from "./command-versions.ts";
 import type { KvStateMachine } from "./kv-state-machine.ts";
 
-/** `unsupported`: a member may run 0.2.0. `failed`: the log was unavailable, so retry. */
+/** `unsupported`: a member runs 0.2.0. `failed`: the log was unavailable, so retry. */
 type Recording = "recorded" | "unsupported" | "failed";
 
 /**
- * Records a node's options in the log, once per store: in a new store before its first write, and
- * in a store of 0.2.0 as soon as every member is upgraded.
+ * Records a node's options in the log, once per store: as soon as every member has reported its
+ * version, or else before the first write of a client. That also migrates the data of 0.2.0.
  */
 export class SettingsRecorder {
-  readonly versions: VersionGate;
+  readonly #versions: VersionGate;
   readonly #log: ReplicatedLog<KvStateMachine>;
   readonly #unsubscribe: () => void;
   #recording: Promise<Recording> | undefined;
@@ -31,7 +32,7 @@ export class SettingsRecorder {
   ) {
     const { machine } = log;
     this.#log = log;
-    this.versions = new VersionGate({
+    this.#versions = new VersionGate({
       ...parts,
       log,
       versions: COMMAND_VERSIONS,
@@ -61,33 +62,39 @@ export class SettingsRecorder {
     };
   }
 
-  /** Records the settings now, if the members allow it. Concurrent calls share one attempt. */
+  /** Records the settings without waiting for silent members. Concurrent calls share one attempt. */
   record(timeoutMs: number): Promise<Recording> {
     return (this.#recording ??= outsideTraces(() => this.#record(timeoutMs)).finally(() => {
       this.#recording = undefined;
     }));
   }
 
+  /** Names the members that keep the settings from being recorded, and so block all writes. */
+  explain(): string[] {
+    if (this.#log.machine.hasRecordedSettings) return [];
+    return this.#versions
+      .membersBelow(LOCKS_VERSION)
+      .map((member) => unsupportedRelease(`node "${member}"`));
+  }
+
   stop(): void {
-    this.versions.stop();
+    this.#versions.stop();
     this.#unsubscribe();
   }
 
   async #record(timeoutMs: number): Promise<Recording> {
-    const { versions } = this;
     const { machine } = this.#log;
-    await versions.refresh();
+    await this.#versions.refresh();
     try {
-      // A node that is still replaying its log would mistake the store for a new one.
+      // A node that is still replaying its log would not see an earlier record.
       await this.#log.read(() => {}, { timeoutMs });
     } catch (error) {
       if (error instanceof ReplicationError) return "failed";
       throw error;
     }
     if (machine.hasRecordedSettings) return "recorded";
-    // A new store does not wait for silent members.
-    const isKnown = machine.isUnused ? !versions.hasOlderMember : versions.usable >= LOCKS_VERSION;
-    if (!isKnown) return "unsupported";
+    // The entry would stop such a member.
+    if (this.#versions.membersBelow(LOCKS_VERSION).length > 0) return "unsupported";
     const { kind } = await this.#log.propose(encodeSettingsEntry(machine.settings), { timeoutMs });
     return kind === "committed" ? "recorded" : "failed";
   }

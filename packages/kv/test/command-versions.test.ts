@@ -1,4 +1,5 @@
 import { seededRandom } from "@quorate/runtime";
+import { unsupportedRelease } from "@quorate/runtime/internal";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { createRaftNode, WalStorage } from "@quorate/raft";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
@@ -11,7 +12,6 @@ import {
   KvStateMachine,
   serveKv,
 } from "../src/index.ts";
-import { QUOTA_EXEMPT } from "../src/store/quota.ts";
 import { decodeReplies } from "../src/protocol/reply-codec.ts";
 import { encodeRequests } from "../src/protocol/request-codec.ts";
 import { protocolOf } from "../src/protocol/store-protocol.ts";
@@ -20,7 +20,10 @@ import { put } from "./machine.ts";
 const VOTERS = ["a", "b", "c"];
 const UNSUPPORTED = { kind: "rejected", reason: "unsupported-version" };
 
-/** Three nodes, of which `a` leads. `serve` makes a node report a command version. */
+/**
+ * Three nodes, of which `a` leads. Their store has a key, and no settings unless `c` reports version
+ * 4. `serve` makes a node report a command version, or none if it is 0.
+ */
 async function cluster(versionOfC = 4) {
   const clock = new VirtualClock();
   const random = seededRandom("versions");
@@ -51,72 +54,59 @@ async function cluster(versionOfC = 4) {
     servers.get(name)?.();
     servers.set(name, serveKv(logs.get(name)!, limited, {}, { clock }));
   };
-  for (const name of VOTERS) serve(name, name === "c" ? versionOfC : 4);
   await settled(Promise.all([...logs.values()].map((log) => log.start())));
   const transport = transports.get("client")!;
   const kv = createKvClient({ nodes: VOTERS }, { transport, clock, random });
-  await settled(kv.put("key", "value"));
+  await settled(logs.get("a")!.propose(encodeCommand(put("key")), { forward: true }));
   const { leader } = logs.get("a")!.status();
   if (leader !== "a") await settled(logs.get(leader!)!.transferLeadership("a"));
-  await settled(kv.put("key", "value"));
+  await clock.advance(100);
+  for (const name of VOTERS) serve(name, name === "c" ? versionOfC : 4);
+  if (versionOfC === 4) await settled(kv.put("key", "value"));
   onTestFinished(async () => {
     for (const server of servers.values()) server();
     await settled(Promise.all([kv, ...logs.values()].map((each) => each.stop())));
     await settled(Promise.all([...transports.values()].map((each) => each.stop())));
   });
   const explain = (): string[] => servers.get("a")!.explain();
-  return { kv, clock, network, transport, logs, log: logs.get("a")!, serve, settled, explain };
+  return { kv, clock, transport, logs, log: logs.get("a")!, serve, settled, explain };
 }
 
-describe("a command that the first version does not know", () => {
-  it("is rejected without effect, and explained, until that node is upgraded", async () => {
-    const { kv, clock, log, serve, settled, explain } = await cluster(1);
-    const { lastIndex } = log.status();
-    expect(await settled(kv.advanceRevision(1_000))).toEqual(UNSUPPORTED);
-    const exempt = { compares: [QUOTA_EXEMPT], success: [put("a")], failure: [] };
-    expect(await settled(kv.transaction(exempt))).toEqual(UNSUPPORTED);
-    expect(log.status().lastIndex).toBe(lastIndex);
-    expect(explain()).toEqual([expect.stringMatching(/advanceRevision.* upgrade c$/)]);
-    const mention = { compares: [], success: [put("a", QUOTA_EXEMPT.key)], failure: [] };
-    expect(await settled(kv.transaction(mention))).toMatchObject({ kind: "committed" });
+describe("a store of 0.2.0", () => {
+  it("rejects writes without effect, and names the node, until that node is upgraded", async () => {
+    const { kv, clock, log, serve, settled, explain } = await cluster(2);
+    const { bytes } = log.machine;
+    expect(await settled(kv.put("other", "value"))).toEqual(UNSUPPORTED);
+    expect([log.machine.bytes, log.machine.hasRecordedSettings]).toEqual([bytes, false]);
+    expect(explain()).toEqual([unsupportedRelease('node "c"')]);
 
     serve("c", 4);
     await clock.advance(1_000);
     expect(explain()).toEqual([]);
-    expect(await settled(kv.advanceRevision(1_000))).toMatchObject({ kind: "committed" });
+    expect(await settled(kv.put("other", "value"))).toMatchObject({ kind: "committed" });
   });
 
-  it("works while a node is silent", async () => {
-    const { kv, network, settled } = await cluster(2);
-    network.partition("a", "c");
-    expect(await settled(kv.advanceRevision(1_000))).toMatchObject({ kind: "committed" });
+  it("records its settings without a write once every node is upgraded, and takes snapshots", async () => {
+    const { kv, clock, logs, serve, settled } = await cluster(2);
+    const recorded = () => [...logs.values()].map(({ machine }) => machine.hasRecordedSettings);
+    expect(await settled(kv.configure({ quotaBytes: 9_999 }))).toEqual(UNSUPPORTED);
+    expect(recorded()).toEqual([false, false, false]);
+
+    serve("c", 4);
+    await clock.advance(2_000);
+    expect(recorded()).toEqual([true, true, true]);
+    expect([...logs.values()].map((log) => log.metrics().snapshotsTaken)).toEqual([1, 1, 1]);
+    expect(await settled(kv.configure({ quotaBytes: 9_999 }))).toMatchObject({ kind: "committed" });
   });
-});
 
-it("records the settings of a store of 0.2.0 once every node is upgraded, and takes snapshots", async () => {
-  const { kv, clock, logs, serve, settled } = await cluster(2);
-  const recorded = () => [...logs.values()].map(({ machine }) => machine.hasRecordedSettings);
-  expect(await settled(kv.configure({ quotaBytes: 9_999 }))).toEqual(UNSUPPORTED);
-  expect(recorded()).toEqual([false, false, false]);
-
-  serve("c", 4);
-  await clock.advance(2_000);
-  expect(recorded()).toEqual([true, true, true]);
-  expect([...logs.values()].map((log) => log.metrics().snapshotsTaken)).toEqual([1, 1, 1]);
-  expect(await settled(kv.configure({ quotaBytes: 9_999 }))).toMatchObject({ kind: "committed" });
-});
-
-it("rejects writes to a locked key only once every node is upgraded", async () => {
-  const { kv, clock, serve, settled, explain } = await cluster(2);
-  await settled(kv.put("transactions/locks/key", "branch"));
-  expect(await settled(kv.put("key", "value"))).toMatchObject({ kind: "committed" });
-  expect(explain()).toEqual([
-    expect.stringMatching(/locks that reject direct writes.* upgrade c$/),
-  ]);
-
-  serve("c", 4);
-  await clock.advance(2_000);
-  expect(await settled(kv.put("key", "value"))).toEqual({ kind: "rejected", reason: "conflict" });
+  it("accepts every command and enforces locks while a node is silent", async () => {
+    const { kv, settled, explain } = await cluster(0);
+    expect(await settled(kv.configure({ quotaBytes: 9_999 }))).toMatchObject({ kind: "committed" });
+    expect(await settled(kv.advanceRevision(1_000))).toMatchObject({ kind: "committed" });
+    await settled(kv.put("transactions/locks/key", "branch"));
+    expect(await settled(kv.put("key", "value"))).toEqual({ kind: "rejected", reason: "conflict" });
+    expect(explain()).toEqual([]);
+  });
 });
 
 describe("a command of a newer version", () => {

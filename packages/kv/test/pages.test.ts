@@ -114,12 +114,12 @@ describe("maxBytes", () => {
     expect(decodeResult(result)).toEqual({ kind: "refused", code: "malformed" });
   });
 
-  it("is not resent to a node that rejects it, which is refused by name", async () => {
+  it("is not resent to a node that rejects it", async () => {
     const { machine } = store;
     vi.spyOn(machine, "query").mockImplementation(
       (command) => machine.apply([{ index: 1, command }])[0],
     );
-    await expect(kv.range(ITEMS, { maxBytes: 2_048 })).rejects.toThrow("runs Quorate 0.2.0");
+    await expect(kv.range(ITEMS, { maxBytes: 2_048 })).rejects.toMatchObject({ code: "malformed" });
   });
 });
 

@@ -128,9 +128,9 @@ describe("the protocol between client and node", () => {
     await fc.assert(
       fc.property(requests, fc.array(answer), store, (some, replies, identity) => {
         expect(decodeRequests(encodeRequests(some))).toEqual(some);
-        expect(decodeReplies(encodeReplies(replies, Infinity))).toEqual({ version: 2, replies });
+        expect(decodeReplies(encodeReplies(replies, Infinity))).toEqual({ replies });
         const decoded = decodeReplies(encodeReplies(replies, Infinity, identity));
-        expect(decoded).toEqual({ version: 2, replies, store: identity });
+        expect(decoded).toEqual({ replies, store: identity });
       }),
       { numRuns: 500 },
     );
@@ -189,14 +189,6 @@ describe("the protocol between client and node", () => {
     });
     expect(cluster.machine.machine.revision).toBe(1);
     expect(await cluster.settled(client.put("k", "v"))).toMatchObject({ kind: "committed" });
-  });
-
-  it("a node replies to the probe of a client of 0.2.0, which has version 1", async () => {
-    cluster = new TestCluster();
-    await cluster.start();
-    const probe = Buffer.from("0180804001020101080103040000010000", "hex");
-    const reply = await cluster.settled(cluster.clientTransport.request("a", PROTOCOL, probe));
-    expect(reply.length).toBeGreaterThan(0);
   });
 });
 

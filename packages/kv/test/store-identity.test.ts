@@ -111,27 +111,18 @@ describe("protocol version 1", () => {
     store.transport.onRequest = (protocol, handler) => onRequest(protocol, wrap(handler));
     store.replace({ clusterId: "first" });
   }
-  function rejectionInVersion1(code: "unsupported-version" | "malformed"): Uint8Array {
-    return encodeReplies([{ kind: "refused", code }], 0)
-      .slice(0, -1)
-      .fill(1, 0, 1);
-  }
 
-  it("a client refuses a node that knows no other by name", async () => {
-    intercept(() => () => rejectionInVersion1("unsupported-version"));
-    await expect(store.settled(client.get("k"))).rejects.toThrow('node "node" runs Quorate 0.2.0');
-    expect(await store.settled(client.put("k", "v"))).toMatchObject({ kind: "rejected" });
-  });
-
-  it("a node refuses a client that sends it by name", async () => {
+  it("is rejected by a node", async () => {
     intercept(
       (handler) => (from, message, signal) => handler(from, message.slice().fill(1, 0, 1), signal),
     );
-    await expect(store.settled(client.get("k"))).rejects.toThrow(/client ".*" runs Quorate 0.2.0/);
+    await expect(store.settled(client.get("k"))).rejects.toMatchObject({
+      code: "unsupported-version",
+    });
   });
 
-  it("a client reads the reply with which a node of 0.2.0 rejects a message", async () => {
-    intercept(() => () => rejectionInVersion1("malformed"));
-    await expect(store.settled(client.get("k"))).rejects.toMatchObject({ code: "malformed" });
+  it("is rejected by a client", async () => {
+    intercept(() => () => encodeReplies([{ kind: "refused", code: "malformed" }], 0).fill(1, 0, 1));
+    await expect(store.settled(client.get("k"))).rejects.toThrow("protocol version 1 is not 2");
   });
 });

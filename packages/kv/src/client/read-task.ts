@@ -1,5 +1,4 @@
 import type { ReadConsistency } from "@quorate/replication";
-import { unsupportedRelease } from "@quorate/runtime/internal";
 import { decodeResult } from "../codec/decode-result.ts";
 import { KvError } from "../kv-error.ts";
 import type { CommandResult, RefusedResult } from "../operation-result.ts";
@@ -28,14 +27,11 @@ export class ReadTask implements Task<CommandResult> {
   onError(): undefined {}
 }
 
-const HINTS: Partial<Record<RefusedResult["code"], string>> = {
-  "result-too-large": "; the limit is 8 MiB, so read in pages with scan",
-  malformed: `; ${unsupportedRelease("a node that rejects maxBytes or skipCount")}`,
-};
-
 /** Returns the error for a read that the store rejected. */
 export function rejectedReadError({ code }: RefusedResult): KvError {
-  return new KvError(code, `the store rejected the read: ${code}${HINTS[code] ?? ""}`);
+  const hint =
+    code === "result-too-large" ? "; the limit is 8 MiB, so read in pages with scan" : "";
+  return new KvError(code, `the store rejected the read: ${code}${hint}`);
 }
 
 /** Returns the error for a read that was abandoned. */

@@ -42,7 +42,7 @@ export function silenceTimers(
   };
 }
 
-export function trivialRead(): Uint8Array {
+function trivialRead(): Uint8Array {
   const command = encodeCommand({ kind: "range", key: "\0", countOnly: true });
   const read = { kind: "read", timeoutMs: 1, consistency: "stale", command } as const;
   return encodeRequests({ maxReplyBytes: MAX_REPLY_BYTES, requests: [read] });

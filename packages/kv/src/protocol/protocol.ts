@@ -5,13 +5,6 @@ import type { Lease } from "../lease/lease-table.ts";
 /** The first byte of a request or reply message. */
 export const VERSION = 2;
 
-/**
- * The version without the store's identity and the nonce of `open-session`. Requests in it are
- * refused, except the probe of a client of 0.2.0. Replies are still read, because a node of 0.2.0
- * uses it to reject a whole message.
- */
-export const FIRST_VERSION = 1;
-
 export function unsupportedVersion(version: number): KvError {
   return new KvError("unsupported-version", `protocol version ${version} is not ${VERSION}`);
 }

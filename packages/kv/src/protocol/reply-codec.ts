@@ -7,7 +7,6 @@ import {
   type Reply,
   REPLY_KINDS,
   DEFERRED,
-  FIRST_VERSION,
   type RenewalResult,
   MAX_REPLY_BYTES,
   REJECTION_REASONS,
@@ -20,7 +19,6 @@ import { readIdentity, type StoreIdentity, writeIdentity } from "./store-identit
 
 /** A decoded reply message. */
 export interface ReplyMessage {
-  readonly version: number;
   /** Set if the node confirmed with a quorum that it belongs to the current store. */
   readonly store: StoreIdentity | undefined;
   readonly replies: Reply[];
@@ -108,12 +106,11 @@ function writeTimeToLive({ id, ttlSeconds, remainingMs, keys }: TimeToLive): voi
 export function decodeReplies(bytes: Uint8Array): ReplyMessage {
   const reader = new ByteReader(bytes);
   const version = reader.byte();
-  if (version !== VERSION && version !== FIRST_VERSION) throw unsupportedVersion(version);
+  if (version !== VERSION) throw unsupportedVersion(version);
   const replies = readMany(reader, () => readReply(reader));
-  const hasStore = version === VERSION && reader.oneOf([false, true]);
-  const store = hasStore ? readIdentity(reader) : undefined;
+  const store = reader.oneOf([false, true]) ? readIdentity(reader) : undefined;
   reader.end();
-  return { version, store, replies };
+  return { store, replies };
 }
 
 function readReply(reader: ByteReader): Reply {

@@ -91,7 +91,7 @@ function compact(store: Store, { revision: upTo }: Compact): CompactResult {
 
 function configure(store: Store, command: Configure): ConfigureResult {
   const { settings, revision } = store;
-  // Until the settings are recorded, a replica may run 0.2.0, which rejects this command alike.
+  // Only a direct proposal gets here, because `serveKv` records the settings first.
   if (!settings) throw new KvError("malformed", "the store has not recorded its settings");
   const {
     quotaBytes = settings.quotaBytes,

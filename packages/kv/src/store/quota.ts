@@ -4,14 +4,13 @@ import { sizeOf, type Store } from "./store.ts";
 
 /** The size that a lease counts toward the quota. */
 const LEASE_BYTES = 64;
-export const EXEMPT_KEY = "\0quota-exempt";
+const EXEMPT_KEY = "\0quota-exempt";
 /** The most bytes that a transaction with `QUOTA_EXEMPT` can add to a full store. */
 const MAX_EXEMPT_BYTES = 65_536;
 
 /**
  * An always-true compare that makes a full store accept a small transaction. Sharding needs it to
- * record that a range is moved out of a full store, or deleted. It is rejected with
- * `unsupported-version` while a replica runs a version that does not know it.
+ * record that a range is moved out of a full store, or deleted.
  */
 export const QUOTA_EXEMPT: Compare = {
   target: "version",
@@ -62,7 +61,7 @@ export function checkSpace(store: Store, command: DecodedCommand, quotaBytes: nu
   );
 }
 
-export function isQuotaExempt(command: DecodedCommand): boolean {
+function isQuotaExempt(command: DecodedCommand): boolean {
   return command.kind === "transaction" && command.compares.some(({ key }) => key === EXEMPT_KEY);
 }
 

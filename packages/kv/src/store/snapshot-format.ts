@@ -15,7 +15,7 @@ export const MAGIC = "QRKV";
 export const SNAPSHOT_VERSION = 4;
 /** The same layout, for a store that does not yet reject writes to locked keys. */
 export const VERSION_WITHOUT_LOCKS = 3;
-/** The format of a store that has not recorded its settings, which 0.2.0 can read. */
+/** The format of a store that has not recorded its settings. */
 export const VERSION_WITHOUT_SETTINGS = 2;
 
 export const BLOCK = { header: 1, leases: 2, base: 3, changes: 4, trailer: 5 } as const;

@@ -84,9 +84,9 @@ export class VersionGate {
     return Math.max(agreed, Math.min(versions.known, limit, ...ofPeers));
   }
 
-  /** Whether a member has reported an earlier version than this node's. */
-  get hasOlderMember(): boolean {
-    return [...this.#found.values()].some((version) => version < this.#parts.versions.known);
+  /** The members that have reported a version below `version`. */
+  membersBelow(version: number): string[] {
+    return this.#peers().filter((peer) => (this.#found.get(peer) ?? version) < version);
   }
 
   /** Returns why `command` must not be proposed now, or undefined if it may be. */
