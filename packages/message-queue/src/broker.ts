@@ -14,7 +14,6 @@ import { RetainedCaptures } from "./backup/retained-captures.ts";
 import * as commands from "./core/commands.ts";
 import { type Assignment, type Heartbeat, unchangedBy } from "./core/consumer-group.ts";
 import { Deadlines } from "./core/deadlines.ts";
-import { readJobs } from "./core/job-pages.ts";
 import { MAX_UNFINISHED_JOBS } from "./core/job-reading.ts";
 import * as queries from "./core/queries.ts";
 import {
@@ -51,7 +50,6 @@ export type Calls = Commands &
   BackupCalls &
   JobLookupCalls &
   typeof queries & {
-    readJobs: typeof readJobs;
     exchangeJobs(_: unknown, exchange: Exchange): ExchangeResponse;
     waitForJobs(_: unknown, worker: WorkerIdentity): void;
     fetch(_: unknown, request: FetchRequest): FetchResponse;
@@ -68,7 +66,7 @@ export interface BrokerEnvironment {
   readonly random: Random;
 }
 
-const QUERIES = new Map(Object.entries({ ...queries, readJobs }));
+const QUERIES = new Map(Object.entries(queries));
 const READ_TIMEOUT_MS = 5_000;
 
 /** Returns 32 random hexadecimal digits. */

@@ -19,7 +19,7 @@ const MAX_POLL_MS = 60_000;
 
 const TEXT = is.string;
 const COUNT = is.integer({ min: 0 });
-/** For a field that only the node's own Kafka handlers may set. */
+/** For a field that only the node's own Kafka handlers may set, or that only old logs have. */
 const ABSENT: Rule = { expected: "absent", accepts: (value) => value === undefined };
 /** Rejects only objects. The call itself checks the value, to throw a more specific code. */
 const SCALAR: Rule = {
@@ -108,21 +108,20 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
     life: is.optional(TEXT),
     sessionMs: COUNT,
     rebalanceMs: COUNT,
-    protocolType: TEXT,
+    protocolType: is.oneOf("consumer"),
     assignor: orNull(TEXT),
     topics: orNull(listOf(TEXT)),
     owned: orNull(listOf(TEXT)),
     assigned: is.optional(COUNT),
-    finished: is.optional(listOf(tupleOf(TEXT, COUNT))),
+    finished: ABSENT,
   },
-  take: { ...LEASE, from: is.oneOf("earliest", "latest"), maxJobs: is.optional(COUNT) },
+  take: { ...LEASE, from: is.oneOf("earliest", "latest") },
   advance: {
     ...LEASE,
     offset: is.integer(),
     change: COUNT,
-    jobs: is.optional(mapOf(COUNT, orNull(JOB_STATE))),
+    jobs: ABSENT,
   },
-  bury: { ...LEASE, offset: COUNT, topic: TEXT, batch: is.bytes },
   joinWorker: JOIN,
   joinOrderedWorker: JOIN,
   addWorkerGroup: JOBS,
@@ -180,7 +179,6 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
     ),
   },
   findTime: { key: TEXT, timeMs: is.number() },
-  readJobs: { group: TEXT, key: TEXT, from: COUNT, limit: COUNT },
   fetchBackup: { token: TEXT },
   readBackup: { key: TEXT, offset: COUNT, end: COUNT },
   resolvedDeadLetters: { key: TEXT },
@@ -205,8 +203,8 @@ export function parseCall(request: unknown): readonly [name: keyof Calls, argume
     validate.argument(`${name}.${field}`, argument[field], rule);
   if (!isShallow(argument, MAX_DEPTH))
     throw new QueueError("invalid-option", `the argument of a call is nested too deeply`);
-  // `bury` and `buryJob` append a dead letter.
-  if (name === "append" || name === "bury" || name === "buryJob") {
+  // `buryJob` appends a dead letter.
+  if (name === "append" || name === "buryJob") {
     const batch = argument["batch"] as Buffer;
     requireBatch(batch);
     if (name !== "append" && headerOf(batch).span !== 1)

@@ -1,6 +1,5 @@
 import { seededRandom } from "@quorate/runtime";
-import { createMemoryNetwork } from "@quorate/transport";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
 import { encodeBatch } from "../src/core/record-batch.ts";
 import { groupOf, keyOf } from "../src/core/state.ts";
 import { connectMessageQueue, text } from "../src/index.ts";
@@ -430,22 +429,6 @@ describe("a backup", () => {
     expect(await read(queue, "t")).toHaveLength(1);
     await publish(queue, "t", ["a", "1"]);
     await expect(send(1, 2)).rejects.toMatchObject({ code: "not-empty" });
-  });
-
-  it("sends no call on the protocol of nodes that have no backups", async () => {
-    const network = createMemoryNetwork();
-    const [old, transport] = ["old", "app"].map((name) => network.transport(name));
-    await Promise.all([old.start(), transport.start()]);
-    onTestFinished(() => Promise.all([old.stop(), transport.stop()]));
-    // An overdue call makes the client ask for the leader with an empty request, which is no call.
-    let callBytes = 0;
-    old.onRequest("quorate/queue/1/queue", (_from, request) => {
-      callBytes += request.length;
-      return new Uint8Array(1);
-    });
-    const client = connectMessageQueue({ nodes: ["old"], timeoutMs: 20 }, { transport });
-    await expect(capture(client)).rejects.toMatchObject({ code: "unavailable" });
-    expect(callBytes).toBe(0);
   });
 
   it("keeps an unknown call out of the log", async () => {

@@ -17,7 +17,7 @@ it.each([
   const [node, transport] = [network.transport("a"), network.transport("client")];
   await Promise.all([node.start(), transport.start()]);
   const codes = [first, "unknown-group"];
-  node.onRequest(protocolOf("queue", false), () =>
+  node.onRequest(protocolOf("queue"), () =>
     pack({ refusal: { code: codes.shift(), message: "" }, leader: "a" }),
   );
   const client = connectMessageQueue({ nodes: ["a"] }, { ...env, transport });

@@ -277,8 +277,8 @@ it("a group's first worker is told of the messages that retention removed before
   expect(app.warnings).toEqual([expect.stringContaining("offsets 0 to 2")]);
 });
 
-describe("a worker of an earlier version", () => {
-  it("owns its partition alone, and leaves its jobs to the current workers", async () => {
+describe("a worker that owns a partition in an old log", () => {
+  it("leaves its jobs to the current workers, before its session has expired", async () => {
     const { clock, connect, publish, run, broker, queue, lag } = await virtualQueue();
     await publish(upTo(5));
     const key = `${(await run(queue.describeTopic("t"))).id}/0`;
@@ -298,17 +298,14 @@ describe("a worker of an earlier version", () => {
     const lease = { group: "g", member: "old", key, lease: "l" };
     await run(broker.command("reconcile", { ...beat, epoch: 0 }));
     await run(broker.command("take", { ...lease, from: "earliest" }));
-    const runs = [];
-    (await connect()).work({ concurrency: 5 }, ({ value, attempt }) => runs.push([value, attempt]));
     const jobs = new Map([
       [1, [0, 0, 0, 1]],
       [2, [2, clock.wallTime() + 3_000, 3_000]],
     ]);
     await run(broker.command("advance", { ...lease, offset: 3, change: 1, jobs }));
-    await clock.advance(2_000);
-    expect(runs).toEqual([]);
-    await run(broker.command("reconcile", { ...beat, epoch: -1 }));
-    await clock.advance(2_000);
+    const runs = [];
+    (await connect()).work({ concurrency: 5 }, ({ value, attempt }) => runs.push([value, attempt]));
+    await clock.advance(4_000);
     expect([runs, await lag()]).toEqual([
       [
         [1, 1],

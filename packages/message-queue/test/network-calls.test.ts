@@ -56,10 +56,18 @@ it("responds with an error and writes nothing to the log", async () => {
     pack(["newProducer", { deep: JSON.parse("[".repeat(99) + "]".repeat(99)) }]),
     pack(["append", { key, batch: Buffer.alloc(3) }]),
     pack(["advance", { ...lease, offset: 0, change: 1, jobs: new Map([[0, "state"]]) }]),
-    pack(["bury", { ...lease, offset: 0, topic: "t", batch: batchOf([1, 2]) }]),
+    pack(["bury", { ...lease, offset: 0, topic: "t", batch: batchOf([1]) }]),
+    pack(["buryJob", { ...lease, offset: 0, topic: "t", batch: batchOf([1, 2]) }]),
   ])
     expect((await send(request)).refusal.code).toMatch(/^(invalid-option|corrupt)$/);
   expect(queue.raft.status().appliedIndex).toBe(before);
+});
+
+it("serves the protocol on which a client of 0.3.0 sends its calls for jobs", async () => {
+  const { app, run } = await connected();
+  const request = pack(["addWorkerGroup", { group: "g", topic: "t" }]);
+  const response = await run(app.transport.request("n1", "quorate/queue-backup/1/queue", request));
+  expect(unpack(response)).toEqual({ leader: "n1" });
 });
 
 it.for(["protocol-violation", "stream-reset", "connection-lost"])(

@@ -18,7 +18,7 @@ it.each([
   for (const [name, delayMs] of Object.entries({ a: 20_000, b: 0 })) {
     const node = network.transport(name);
     await node.start();
-    node.onRequest(protocolOf("queue", false), async (_from, request) => {
+    node.onRequest(protocolOf("queue"), async (_from, request) => {
       if (request.length === 0) return leaders[name] ? pack({ leader: leaders[name] }) : never();
       await new Promise((resolve) => clock.setTimer(delayMs, resolve));
       return pack({ value: [name], leader: name });
@@ -34,6 +34,6 @@ it.each([
 it("a node names its leader in response to an empty request", async () => {
   const { connect, run } = await virtualQueue();
   const { transport } = await connect();
-  const response = await run(transport.request("n1", protocolOf("queue", false), new Uint8Array()));
+  const response = await run(transport.request("n1", protocolOf("queue"), new Uint8Array()));
   expect(unpack(response)).toMatchObject({ leader: "n1" });
 });

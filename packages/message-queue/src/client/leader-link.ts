@@ -53,37 +53,8 @@ const RETRY_BACKOFF = { minBackoffMs: 5, maxBackoffMs: 250, jitter: 0 };
  */
 const incarnations = new WeakMap<object, string>();
 
-/**
- * These calls use a separate protocol, which a node of the first version does not serve. It would
- * append an unknown call to the log, and every node would then fail to apply it. The protocol is
- * named `queue-backup` for all of them.
- */
-const NEWER_CALLS: ReadonlySet<keyof Calls> = new Set([
-  "captureBackup",
-  "retainBackup",
-  "fetchBackup",
-  "readBackup",
-  "restoreBatches",
-  "restorePosition",
-  "finishRestore",
-  "appendJobs",
-  "resolveDeadLetters",
-  "resolvedDeadLetters",
-  "joinWorker",
-  "exchangeJobs",
-  "waitForJobs",
-  "buryJob",
-  "joinOrderedWorker",
-  "addWorkerGroup",
-  "appendLimitedJobs",
-  "cancelJob",
-  "replaceJobs",
-  "restoreReplaced",
-  "restoreJobIds",
-] as const);
-
-export function protocolOf(name: string, isNewer: boolean): string {
-  return `quorate/${isNewer ? "queue-backup" : "queue"}/1/${name}`;
+export function protocolOf(name: string): string {
+  return `quorate/queue/1/${name}`;
 }
 
 /** Returns a controller whose signal accepts any number of listeners without a warning. */
@@ -103,11 +74,12 @@ export function serveCalls(broker: Broker, transport: Transport, name: string): 
     const response = await execute(request, signal).then((value) => ({ value }), errorResponseOf);
     return pack({ ...response, leader: broker.leader });
   };
-  const stopCalls = transport.onRequest(protocolOf(name, false), handle);
-  const stopNewerCalls = transport.onRequest(protocolOf(name, true), handle);
+  const stopCalls = transport.onRequest(protocolOf(name), handle);
+  // A client of 0.3.0 sends the calls for jobs and backups on a second protocol.
+  const stopSecondProtocol = transport.onRequest(`quorate/queue-backup/1/${name}`, handle);
   return () => {
     stopCalls();
-    stopNewerCalls();
+    stopSecondProtocol();
   };
 }
 
@@ -145,7 +117,7 @@ export class LeaderLink {
 
   constructor(options: LinkOptions) {
     this.options = options;
-    this.#overdue = new OverdueRequests(options, protocolOf(options.name, false), this.closed);
+    this.#overdue = new OverdueRequests(options, protocolOf(options.name), this.closed);
     this.incarnation = incarnations.get(options.transport) ?? randomId(options.random);
     incarnations.set(options.transport, this.incarnation);
   }
@@ -230,7 +202,7 @@ export class LeaderLink {
     if (broker?.leads) return broker.answer(name, argument, signal, leftMs);
     const nodes = this.options.nodes();
     const node = broker?.leader ?? (this.#leader ??= nodes[this.#turn++ % nodes.length]!);
-    const protocol = protocolOf(this.options.name, NEWER_CALLS.has(name));
+    const protocol = protocolOf(this.options.name);
     let bytes: Uint8Array;
     try {
       const timeoutMs = Math.min(SILENCE_MS, leftMs);

@@ -37,7 +37,7 @@ export interface Heartbeat extends Member, Pick<Consumer, "life"> {
   readonly group: string;
   readonly member: string;
   readonly epoch: number;
-  /** `consumer`, or `worker` for a worker of an earlier version, which owns partitions. */
+  /** `consumer`, or in old logs `worker`, for a worker that owned partitions. */
   readonly protocolType: string;
   /** `assignor`, `topics` and `owned` are null if they have not changed. */
   readonly assignor: string | null;
@@ -48,7 +48,7 @@ export interface Heartbeat extends Member, Pick<Consumer, "life"> {
    * leader respond with `isUnchanged` in constant time.
    */
   readonly assigned?: number | undefined;
-  /** From a worker that owns partitions: jobs that succeeded after it had lost them. */
+  /** Only in old logs: jobs that succeeded after their worker had lost their partition. */
   readonly finished?: readonly (readonly [key: PartitionKey, offset: number])[] | undefined;
 }
 
@@ -68,7 +68,6 @@ export function unchangedBy(state: QueueState, beat: Heartbeat): Assignment | un
   const group = state.groups.get(beat.group);
   const member = group?.consumers.get(beat.member);
   if (!group || member?.epoch !== beat.epoch || hasOtherTopics(member, beat)) return undefined;
-  if (beat.finished) return undefined;
   // While nothing is being revoked, an assignment only grows, so its epoch and size identify it.
   const isComplete = beat.assigned === member.held.size && beat.assigned === member.target.length;
   if (isComplete && member.epoch === group.epoch && member.revoking.length === 0)

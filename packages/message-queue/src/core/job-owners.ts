@@ -73,7 +73,7 @@ export class JobOwners {
     if (groups.length === 0) return offset >= partition.start;
     const id = leaseId(key, offset);
     const isUnstartedIn = ({ positions, consumers }: Group): boolean => {
-      // A worker of an earlier version owns the partition, and does not report which jobs it runs.
+      // In old logs, a worker owns the partition, and does not report which jobs it runs.
       for (const { leases, held } of consumers.values())
         if (leases?.held.has(id) || held.has(key)) return false;
       const position = positions.get(key);

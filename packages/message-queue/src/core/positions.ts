@@ -1,6 +1,6 @@
 // A group's position in a partition: the next offset to read, and the unfinished jobs before it.
 // Kafka clients set positions with `commitOffsets`. Quorate's subscribers lease a partition with
-// `take` and then report their progress with `advance`. So do the workers of earlier versions.
+// `take` and then report their progress with `advance`. So did the workers in old logs.
 // Branches on a command's `version` keep its earlier effect, so that an older log replays the same.
 import { QueueError } from "../queue-error.ts";
 import { recordBuried } from "./buried-jobs.ts";
@@ -137,15 +137,10 @@ export interface Lease {
 
 interface LeaseRequest extends Lease {
   readonly from: "earliest" | "latest";
-  /** Above this number the result omits the jobs, and the member reads them in pages. */
-  readonly maxJobs?: number;
 }
 
 /** Starts a lease, and returns the position at which the member resumes. */
-export function take(
-  { state, version }: Step,
-  lease: LeaseRequest,
-): Position & { readonly hasMoreJobs?: boolean } {
+export function take({ state, version }: Step, lease: LeaseRequest): Position {
   const { positions } = requireHolder(state, lease);
   const partition = partitionOf(state, lease.key);
   if (lease.from === "latest" && !positions.has(lease.key)) {
@@ -160,8 +155,7 @@ export function take(
   if (position.lease !== lease.lease) position.change = 0;
   position.lease = lease.lease;
   positions.set(lease.key, position);
-  if ((position.jobs?.size ?? 0) <= (lease.maxJobs ?? Infinity)) return position;
-  return { offset: position.offset, metadata: position.metadata, hasMoreJobs: true };
+  return position;
 }
 
 /**
@@ -181,7 +175,7 @@ export function startAtEnd(
 export interface Progress {
   /** Every message before this offset is processed or is an unfinished job. */
   readonly offset: number;
-  /** The jobs that have changed, by offset. `null` marks a job as finished. */
+  /** Only in old logs: the jobs that have changed, by offset. `null` marks a job as finished. */
   readonly jobs?: ReadonlyMap<number, JobState | null>;
 }
 
@@ -210,7 +204,7 @@ export interface DeadLetterBatch {
   readonly batch: Buffer;
 }
 
-/** Same as `buryJob`, for a worker that owns the partition. */
+/** Same as `buryJob`, for a worker that owned the partition. Only old logs have this command. */
 export function bury(step: Step, letter: Lease & DeadLetterBatch): void {
   storeDeadLetter(step, requireLease(step.state, letter), letter);
 }

@@ -81,8 +81,6 @@ export class JobPlanner {
   readonly #lanes: Lanes;
   /** Present if any of the workers is ordered. */
   readonly #keys: OrderedKeys | undefined;
-  /** A worker of an earlier version owns whole partitions, so nothing is leased beside it. */
-  readonly #isOwned: boolean;
   /** The messages read in this round. The group's positions include them only after its command. */
   #intakes = new Map<PartitionKey, Intake>();
   #steps = 0;
@@ -100,13 +98,10 @@ export class JobPlanner {
     this.#trials = trials;
     this.#reader = new JobReader(broker, group);
     this.#lanes = new Lanes(this.workers, this.#reader, env.clock);
-    this.#isOwned = [...this.group.consumers.values()].some(
-      ({ leases, topics }) => !leases && topics.includes(topic),
-    );
     this.revision = revisionOf(this.group, topic);
     this.waiting = new WaitingJobs(env, (job) => this.#exists(job));
     const found = state.topics.get(topic);
-    if (found && !this.#isOwned) this.unread = new Set(keysOf(found));
+    if (found) this.unread = new Set(keysOf(found));
     trials.reset(this.workers.keys());
     const workers = [...this.workers.values()];
     if (!workers.some(({ isOrdered }) => isOrdered)) return;
@@ -140,7 +135,7 @@ export class JobPlanner {
 
   /** Whether the worker would probably get or claim a job. Suspects wait for its next heartbeat. */
   hasJobsFor(member: string): boolean {
-    if (this.#isOwned || this.#isIsolated(member)) return false;
+    if (this.#isIsolated(member)) return false;
     if (this.#keys?.unexamined.size || this.#keys?.withOverdue.length) return true;
     const { ready, nextDueInMs } = this.waiting;
     if (ready.size > 0 || nextDueInMs <= 0 || this.#nextUnread() !== undefined) return true;
@@ -231,7 +226,6 @@ export class JobPlanner {
   /** Chooses up to `slots` jobs for a worker. */
   async plan(report: Report, slots: number): Promise<Grant> {
     const grant: Grant = { member: report.member, jobs: [], missed: [], slots, bytes: 0 };
-    if (this.#isOwned) return grant;
     const { waiting } = this;
     if (this.#keys) await this.#assignTurns(this.#keys, grant, report);
     await this.#runTrials(grant, report);
@@ -364,7 +358,7 @@ export class JobPlanner {
 
   #nextUnread(): PartitionKey | undefined {
     const { state, maxUnfinishedJobs, raft } = this.#broker;
-    // Nodes of earlier versions do not record how far a group has read ahead.
+    // Commands before version 4 do not record how far a group has read ahead.
     const limit = (raft.machine.agreedVersion >= 4 ? 2 : 1) * maxUnfinishedJobs;
     for (const key of this.unread) {
       const partition = state.partitions.get(key);

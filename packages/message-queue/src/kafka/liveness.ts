@@ -23,7 +23,7 @@ export function watchLiveness(
   let misses = new Map<string, number>();
   const probe = async (node: string): Promise<[string, number]> => {
     try {
-      await transport.request(node, protocolOf(name, false), request, { timeoutMs: PROBE_MS });
+      await transport.request(node, protocolOf(name), request, { timeoutMs: PROBE_MS });
       return [node, 0];
     } catch {
       return [node, (misses.get(node) ?? 0) + 1];
