@@ -33,7 +33,7 @@ export interface NodeStatus {
   readonly orphans: number;
   /** The reason for `isFull`. */
   readonly problem?: string | undefined;
-  /** Always true, except from a release that is not supported. Clients of 0.2.0 read it. */
+  /** Always true, except from a release that is not supported. Clients of 0.3.0 require it. */
   readonly checksDisk: boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
  * A local socket that is named after a directory's path, and is visible in one network namespace.
- * Earlier releases take only this lock. It also serves a directory that cannot hold a lock itself.
+ * It serves a directory that cannot hold a lock itself.
  */
 import { createHash } from "node:crypto";
 import { unlink } from "node:fs/promises";
@@ -37,7 +37,7 @@ function addressesOf(path: string, scope: string): readonly [string, ...string[]
   const name = `quorate-${hash.digest("hex").slice(0, 32)}`;
   if (process.platform === "win32") return [`\\\\.\\pipe\\${name}`];
   if (process.platform !== "linux") return [join(tmpdir(), `${name}.sock`)];
-  // Release 0.2.0 binds the padded address, and on Node.js 20 it sees no other. Bun rejects padding.
+  // Release 0.3.0 binds the padded address, except on Bun, which rejects padding.
   const plain = `\0${name}`;
   return process.versions["bun"] ? [plain] : [plain.padEnd(ADDRESS_BYTES, "\0"), plain];
 }

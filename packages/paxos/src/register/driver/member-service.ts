@@ -1,6 +1,5 @@
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import { PaxosError } from "../../paxos-error.ts";
-import { CONFIG_KEY } from "../core/register-config.ts";
 import type { RegisterCore } from "../core/register-core.ts";
 import type { RegisterStorage } from "../storage/register-storage.ts";
 import {
@@ -40,8 +39,6 @@ export function serveMembers(
     const maxBytes = transport.maxMessageBytes - PAGE_OVERHEAD_BYTES;
     const page = await storage.keys(request.cursor, maxBytes);
     requireEpoch(request.epoch);
-    // A coordinator of release 0.2.0 would restart its scan after an empty page.
-    const keys = page.keys.length > 0 ? page.keys : [CONFIG_KEY];
-    return encodeKeys({ keys, next: page.next, forgotten: core.forgotten });
+    return encodeKeys({ ...page, forgotten: core.forgotten });
   });
 }

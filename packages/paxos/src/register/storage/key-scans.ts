@@ -1,7 +1,7 @@
 import type { KeyHash } from "./key-hash.ts";
 import type { KeyPage } from "./register-storage.ts";
 
-/** The lowest cursor of a snapshot. A coordinator of release 0.2.0 counts no lower one as progress. */
+/** The lowest cursor of a snapshot. A coordinator starts at 0, which must belong to none. */
 const FIRST_SNAPSHOT_CURSOR: number = 2 ** 52;
 /** Each incarnation has its own range of cursors, so that none is valid after a restart. */
 const CURSORS_PER_INCARNATION = 2 ** 38;
