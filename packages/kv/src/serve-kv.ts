@@ -52,6 +52,7 @@ export interface ServeKvOptions {
    * larger revision is split into fragments of at least one event each.
    *
    * @default 1_048_576
+   * @internal
    */
   readonly watchMessageBytes?: number;
 }

@@ -359,18 +359,14 @@ describe("KvClient", () => {
     await garbler.stop();
   });
 
-  it.each([
-    { nodes: [] },
-    { timeoutMs: 0 },
-    { attemptTimeoutMs: NaN },
-    { maxInflight: 0.5 },
-    { firstRetryDelayMs: -1 },
-    { maxRetryDelayMs: 1 },
-  ])("invalid-option: %j", async (options) => {
-    await begin();
-    const { clientTransport: transport } = cluster;
-    expect(() => createKvClient({ nodes: ["a"], ...options }, { transport })).toThrow(
-      expect.objectContaining({ code: "invalid-option" }),
-    );
-  });
+  it.each([{ nodes: [] }, { timeoutMs: 0 }, { attemptTimeoutMs: NaN }, { maxInflight: 0.5 }])(
+    "invalid-option: %j",
+    async (options) => {
+      await begin();
+      const { clientTransport: transport } = cluster;
+      expect(() => createKvClient({ nodes: ["a"], ...options }, { transport })).toThrow(
+        expect.objectContaining({ code: "invalid-option" }),
+      );
+    },
+  );
 });

@@ -224,9 +224,7 @@ it.each(["async", "sync", "bound"] as const)(
       yield* sync();
     }
     const snapshot = { sync, async, bound: async.bind(undefined) }[kind];
-    using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     const { applier: subject } = applier(undefined, Object.assign(new Ledger(), { snapshot }));
-    expect(String(warn.mock.lastCall?.[0])).toContain("despite concurrentSnapshots");
     const blocks: Uint8Array[] = [];
     const writing = subject.snapshot(async (chunks) => {
       for await (const block of chunks) blocks.push(block);

@@ -4,7 +4,7 @@ import { type NodeId, type Transport, TransportError } from "@quorate/transport"
 import type { Reply, Request } from "../protocol/protocol.ts";
 import { protocolOf } from "../protocol/store-protocol.ts";
 import { Call, type Caller } from "./call.ts";
-import type { ValidatedClientOptions } from "./client-options.ts";
+import { RETRY_BACKOFF, type ValidatedClientOptions } from "./client-options.ts";
 import { LeaderTracker } from "./leader-tracker.ts";
 import { type ReplyHandler, RequestSender } from "./request-sender.ts";
 import type { StoreTracker } from "./store-tracker.ts";
@@ -150,7 +150,7 @@ export class Attempts {
 
   /** Creates the backoff for one call's retries. */
   backoff(): Backoff {
-    return new Backoff(this.#options.retryBackoff, this.#random);
+    return new Backoff(RETRY_BACKOFF, this.#random);
   }
 }
 

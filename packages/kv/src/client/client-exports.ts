@@ -7,7 +7,7 @@ import type { StateHashes } from "../backup/live-hash.ts";
 import { KvError } from "../kv-error.ts";
 import { addFrame, readFrames } from "../protocol/frames.ts";
 import { exportsOf, protocolOf } from "../protocol/store-protocol.ts";
-import type { CallOptions, ValidatedClientOptions } from "./client-options.ts";
+import { type CallOptions, RETRY_BACKOFF, type ValidatedClientOptions } from "./client-options.ts";
 import { type SetSilenceTimer, silenceTimers } from "./stream-silence.ts";
 
 /** Requests backup parts from the nodes in round-robin order. Followers can serve them too. */
@@ -36,7 +36,7 @@ export class ClientExports {
 
   async from(revision: number, { signal, timeoutMs }: CallOptions): Promise<BackupPart> {
     const untilMs = this.#clock.now() + (timeoutMs ?? this.#options.timeoutMs);
-    const backoff = new Backoff(this.#options.retryBackoff, this.#random);
+    const backoff = new Backoff(RETRY_BACKOFF, this.#random);
     const signals = [signal, this.#stopping];
     const throwIfEnded = (): void => {
       signal?.throwIfAborted();

@@ -50,18 +50,6 @@ export interface KvClientOptions {
    */
   readonly maxQueuedBytes?: number;
   /**
-   * Upper bound of the random delay before the first retry, in ms. It doubles with each retry.
-   *
-   * @default 10
-   */
-  readonly firstRetryDelayMs?: number;
-  /**
-   * Largest value of that bound, in ms. At least `firstRetryDelayMs`.
-   *
-   * @default 250
-   */
-  readonly maxRetryDelayMs?: number;
-  /**
    * Interval between progress requests on the watch stream, in ms. They detect a partitioned node,
    * and advance the revision at which idle watches would resume.
    *
@@ -73,6 +61,7 @@ export interface KvClientOptions {
    * larger. Further events are fetched from the store's history after the reader has caught up.
    *
    * @default 4_194_304
+   * @internal
    */
   readonly watchBufferBytes?: number;
 }
@@ -89,14 +78,14 @@ export interface CallOptions {
   readonly timeoutMs?: number;
 }
 
-export type ValidatedClientOptions = Required<
-  Omit<KvClientOptions, "nodes" | "store" | "firstRetryDelayMs" | "maxRetryDelayMs">
-> & {
+export type ValidatedClientOptions = Required<Omit<KvClientOptions, "nodes" | "store">> & {
   /** Never throws, and never returns an empty list. */
   readonly nodes: () => readonly NodeId[];
-  readonly retryBackoff: BackoffOptions;
   readonly store: string | undefined;
 };
+
+/** The bounds of the random delay before a retry, which doubles each time. */
+export const RETRY_BACKOFF: BackoffOptions = { minBackoffMs: 10, maxBackoffMs: 250 };
 
 const NODES: Rule = {
   expected: "a non-empty array of node names",
@@ -111,8 +100,6 @@ export const CLIENT_OPTION_RULES: OptionRules<KvClientOptions> = {
   attemptTimeoutMs: is.positiveNumber,
   maxInflight: is.integer({ min: 1 }),
   maxQueuedBytes: is.integer({ min: 0 }),
-  firstRetryDelayMs: is.positiveNumber,
-  maxRetryDelayMs: is.positiveNumber,
   watchProgressMs: is.positiveNumber,
   watchBufferBytes: is.number({ min: 1, max: Infinity }),
 };
@@ -126,12 +113,9 @@ export function validateClientOptions(options: KvClientOptions): ValidatedClient
     attemptTimeoutMs = 1_000,
     maxInflight = 1_024,
     maxQueuedBytes = 134_217_728,
-    firstRetryDelayMs = 10,
-    maxRetryDelayMs = Math.max(250, firstRetryDelayMs),
     watchProgressMs = 5_000,
     watchBufferBytes = 4_194_304,
   } = validate.options("createKvClient", options, CLIENT_OPTION_RULES);
-  validate.argument("maxRetryDelayMs", maxRetryDelayMs, is.number({ min: firstRetryDelayMs }));
   return {
     nodes: keepingLastValid(typeof nodes === "function" ? nodes : () => nodes),
     store,
@@ -139,7 +123,6 @@ export function validateClientOptions(options: KvClientOptions): ValidatedClient
     attemptTimeoutMs,
     maxInflight,
     maxQueuedBytes,
-    retryBackoff: { minBackoffMs: firstRetryDelayMs, maxBackoffMs: maxRetryDelayMs },
     watchProgressMs,
     watchBufferBytes,
   };

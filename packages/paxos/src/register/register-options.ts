@@ -54,7 +54,12 @@ export interface RegisterOptions {
    * @default 1_000
    */
   readonly maxBackoffMs?: number;
-  /** Delay before a deleted key is garbage-collected on all members, in ms. @default 1_000 */
+  /**
+   * Delay before a deleted key is garbage-collected on all members, in ms.
+   *
+   * @default 1_000
+   * @internal
+   */
   readonly collectAfterMs?: number;
   /**
    * Maximum size of a key in UTF-8, at most 4,096. A longer key throws `invalid-option`.
@@ -84,6 +89,7 @@ export interface RegisterOptions {
    * 1 is too small to be useful.
    *
    * @default 100_000
+   * @internal
    */
   readonly maxPromisedKeys?: number;
   /**
@@ -91,6 +97,7 @@ export interface RegisterOptions {
    * not cached.
    *
    * @default 32 MiB
+   * @internal
    */
   readonly maxPromisedBytes?: number;
   /** Memory for the states of recently used keys. Others are read from disk. @default 64 MiB */

@@ -209,10 +209,9 @@ export class DrivenLog<
 
   read<A>(query: (state: S) => A, options: ReadOptions = {}): Promise<ReadResult<A>> {
     const { clock } = this.#dependencies;
-    const { maxWaitingReads } = this.#options;
     const running = () => this.#requireRunning();
     const state = this.#machine.machine;
-    return readWhenFresh(query, state, options, { running, clock, maxWaitingReads });
+    return readWhenFresh(query, state, options, { running, clock });
   }
 
   get machine(): S {

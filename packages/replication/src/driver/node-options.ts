@@ -28,9 +28,19 @@ export interface NodeOptions {
    * @default 256 KiB
    */
   readonly maxAppendBytes?: number;
-  /** Maximum number of unacknowledged messages with entries, per follower. @default 256 */
+  /**
+   * Maximum number of unacknowledged messages with entries, per follower.
+   *
+   * @default 256
+   * @internal
+   */
   readonly maxInflightMessages?: number;
-  /** Maximum size of unacknowledged entries, per follower. At most 128 MiB. @default 16 MiB */
+  /**
+   * Maximum size of unacknowledged entries, per follower. At most 128 MiB.
+   *
+   * @default 16 MiB
+   * @internal
+   */
   readonly maxInflightBytes?: number;
   /**
    * Maximum size of the leader's uncommitted proposals. Further proposals are rejected as
@@ -94,8 +104,6 @@ export interface NodeOptions {
    * @default no limit
    */
   readonly maxSnapshotBytesPerSecond?: number;
-  /** Maximum number of reads awaiting confirmation. More fail as `unavailable`. @default 100_000 */
-  readonly maxWaitingReads?: number;
   /** Limits on the sessions and results that are retained to deduplicate retries. */
   readonly sessions?: SessionOptions;
 }
@@ -145,7 +153,6 @@ export const NODE_OPTION_RULES: OptionRules<NodeOptions> = {
   catchUpEntries: NON_NEGATIVE_INTEGER,
   catchUpBytes: NON_NEGATIVE_INTEGER,
   maxSnapshotBytesPerSecond: POSITIVE_INTEGER,
-  maxWaitingReads: POSITIVE_INTEGER,
   sessions: is.options<SessionOptions>({
     sessionTtlMs: {
       expected: "a number greater than 0",
@@ -168,7 +175,6 @@ const DEFAULTS: ValidatedNodeOptions = {
   maxCommandBytes: DEFAULT_MAX_COMMAND_BYTES,
   snapshotAfterBytes: 64 * 1024 * 1024,
   catchUpEntries: 10_000,
-  maxWaitingReads: 100_000,
   sessions: {},
 };
 

@@ -59,6 +59,7 @@ export interface TcpTransportOptions<
    * next delay, so a lost connection is usually redialed at once. 1 ≤ min ≤ max.
    *
    * @default { min: 50, max: 200 }
+   * @internal
    */
   readonly reconnectBackoffMs?: { readonly min: number; readonly max: number };
   /**

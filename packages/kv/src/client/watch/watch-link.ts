@@ -11,7 +11,7 @@ import { protocolOf } from "../../protocol/store-protocol.ts";
 import { decodeUpdate, encodeCall } from "../../protocol/watch-codec.ts";
 import type { WatchCall, WatchUpdate } from "../../protocol/watch-protocol.ts";
 import { decodeWatchEvents } from "../../watch/watch-event.ts";
-import type { ValidatedClientOptions } from "../client-options.ts";
+import { RETRY_BACKOFF, type ValidatedClientOptions } from "../client-options.ts";
 import type { StoreTracker } from "../store-tracker.ts";
 import { type SetSilenceTimer, silenceTimers } from "../stream-silence.ts";
 import type { ClientWatch, WatchSource } from "./client-watch.ts";
@@ -121,7 +121,7 @@ export class WatchLink implements WatchSource {
   }
 
   async #run(): Promise<void> {
-    const backoff = new Backoff(this.#options.retryBackoff, this.#random);
+    const backoff = new Backoff(RETRY_BACKOFF, this.#random);
     while (this.#watches.size > 0 && !this.#stopping.aborted) {
       const nodes = this.#options.nodes();
       const hasServed = await this.#serveFrom(nodes[this.#nodeIndex % nodes.length]!);

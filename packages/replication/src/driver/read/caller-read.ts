@@ -11,11 +11,13 @@ const FAILURES = {
   timeout: () => new ReplicationError("unavailable", "no leader confirmed this read in time"),
 };
 
+/** Maximum number of reads awaiting confirmation. More fail as `unavailable`. */
+const MAX_WAITING_READS = 100_000;
+
 interface Parts {
   /** @throws {ReplicationError} `stopped`. */
   readonly running: () => { readonly applier: Applier; readonly reads: LinearizableReads };
   readonly clock: Clock;
-  readonly maxWaitingReads: number;
 }
 
 /**
@@ -25,7 +27,7 @@ export function readWhenFresh<S, A>(
   query: (state: S) => A,
   state: S,
   options: ReadOptions,
-  { running, clock, maxWaitingReads }: Parts,
+  { running, clock }: Parts,
 ): Promise<ReadResult<A>> {
   return new Promise((resolve, reject) => {
     checkRead(query, options);
@@ -34,10 +36,10 @@ export function readWhenFresh<S, A>(
     const { applier, reads } = running();
     const respond = (): void => resolve({ index: applier.last.index, value: query(state) });
     if (consistency === "stale") return respond();
-    if (reads.size >= maxWaitingReads) {
+    if (reads.size >= MAX_WAITING_READS) {
       throw new ReplicationError(
         "unavailable",
-        `${reads.size} reads are already waiting (maxWaitingReads)`,
+        `${reads.size} reads are already waiting for confirmation`,
       );
     }
     addRead(reads, { deadlineMs: clock.now() + timeoutMs, signal, respond, reject });
