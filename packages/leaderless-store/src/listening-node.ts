@@ -1,4 +1,4 @@
-import { CleanupStack, createFile } from "@quorate/runtime/internal";
+import { CleanupStack, createFile, openFile } from "@quorate/runtime/internal";
 import { type FileSystem, systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
 import { readChunks } from "@quorate/runtime/internal";
 import { is, type OptionRules, required, secret } from "@quorate/runtime/options/internal";
@@ -169,10 +169,6 @@ function nameOf(option: string, given: NetworkAddress): string {
 }
 
 async function* chunksOf(fileSystem: FileSystem, path: string): AsyncGenerator<Uint8Array> {
-  const file = await fileSystem.open(path, { readOnly: true });
-  try {
-    yield* readChunks(file);
-  } finally {
-    await file.close();
-  }
+  await using file = await openFile(fileSystem, path, { readOnly: true });
+  yield* readChunks(file);
 }

@@ -247,7 +247,7 @@ export class Broker {
     let wake!: () => void;
     const woken = new Promise<void>((resolve) => (wake = resolve));
     for (const subject of subjects)
-      this.#waiting.set(subject, (this.#waiting.get(subject) ?? new Set()).add(wake));
+      this.#waiting.getOrInsertComputed(subject, () => new Set()).add(wake);
     await pause(this.env.clock, waitMs, [signal], woken);
     for (const subject of subjects) {
       const waiting = this.#waiting.get(subject);

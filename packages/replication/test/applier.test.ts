@@ -1,7 +1,7 @@
 import { Entries } from "../src/core/entries.ts";
 import { type Clock, pause } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { Ledger } from "../src/compliance/index.ts";
 import { Applier } from "../src/driver/write/applier.ts";
 import { createEntry } from "../src/core/entry.ts";

@@ -1,5 +1,5 @@
 import { type Clock, type File, type FileSystem, FileSystemError } from "@quorate/runtime";
-import { rejectEncrypted } from "@quorate/runtime/internal";
+import { ifExists, rejectEncrypted } from "@quorate/runtime/internal";
 import { FRAME_BYTES, framedLength, intactPrefix, PACKET_CHUNKS } from "../chunks.ts";
 import { uploadOf } from "../core/entries.ts";
 import type { Packet, ReplicaId } from "../node-protocol.ts";
@@ -105,11 +105,8 @@ export class BlockFiles {
         this.tokensOf(block).map((token) => nameOf({ block, token })),
       ),
     );
-    try {
-      for (const name of await this.#fileSystem.list(this.#directory)) vanished.delete(name);
-    } catch (error) {
-      if (!hasFileCode(error, "not-found")) throw error;
-    }
+    const names = await ifExists(this.#fileSystem.list(this.#directory));
+    for (const name of names ?? []) vanished.delete(name);
     if (listing < this.#appliedListing) return;
     this.#appliedListing = listing;
     this.#vanished = vanished;
@@ -218,9 +215,7 @@ export class BlockFiles {
   async remove(replica: ReplicaId): Promise<void> {
     const path = this.#pathOf(replica);
     await this.#close(path);
-    await this.#fileSystem.remove(path).catch((error: unknown) => {
-      if (!hasFileCode(error, "not-found")) throw error;
-    });
+    await ifExists(this.#fileSystem.remove(path));
     const upload = uploadOf(replica.block);
     const blocks = this.#byUpload.get(upload);
     const tokens = blocks?.get(replica.block);
@@ -278,9 +273,8 @@ export class BlockFiles {
 
   #index({ block, token }: ReplicaId): void {
     const upload = uploadOf(block);
-    const blocks = this.#byUpload.get(upload) ?? new Map<string, Set<string>>();
-    blocks.set(block, (blocks.get(block) ?? new Set<string>()).add(token));
-    this.#byUpload.set(upload, blocks);
+    const blocks = this.#byUpload.getOrInsertComputed(upload, () => new Map());
+    blocks.getOrInsertComputed(block, () => new Set()).add(token);
   }
 
   #pathOf(replica: ReplicaId): string {

@@ -160,9 +160,7 @@ class RevisionClaims {
 function revisionsByHistory(positions: readonly Position[]): Map<string, number[]> {
   const byHistory = new Map<string, number[]>();
   for (const { history, revision } of positions) {
-    const revisions = byHistory.get(history);
-    if (revisions) revisions.push(revision);
-    else byHistory.set(history, [revision]);
+    byHistory.getOrInsert(history, []).push(revision);
   }
   for (const revisions of byHistory.values()) revisions.sort((a, b) => a - b);
   return byHistory;

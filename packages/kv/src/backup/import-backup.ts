@@ -72,8 +72,7 @@ class PartReaders {
   async open(index: number): Promise<PartReader> {
     const chunks = this.#parts[index];
     if (!chunks) throw new KvError("wrong-part", "a restore needs at least a full part");
-    const reader = this.#open.get(index) ?? new PartReader(chunks);
-    this.#open.set(index, reader);
+    const reader = this.#open.getOrInsertComputed(index, () => new PartReader(chunks));
     await reader.open();
     return reader;
   }

@@ -58,10 +58,9 @@ export class HistoryReader implements History {
   }
 
   #cache(group: WatchGroup, from: number, delivery: Delivery): void {
-    const steps = this.#steps.get(from) ?? new Map<WatchGroup, Delivery>();
+    const steps = this.#steps.getOrInsertComputed(from, () => new Map());
     if (steps.size >= MAX_CACHED_STEPS) steps.clear();
     steps.set(group, delivery);
-    this.#steps.set(from, steps);
     if (this.#steps.size > MAX_CACHED_STEPS) this.#steps.delete(this.#steps.keys().next().value!);
   }
 }

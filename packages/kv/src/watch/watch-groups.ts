@@ -23,11 +23,8 @@ export class WatchGroups {
     if (existing) return existing;
     const group = new WatchGroup(target, this.#machine.revision + 1);
     this.#byName.set(name, group);
-    if (group.rangeEnd === "") {
-      const others = this.#byKey.get(group.key);
-      if (others) others.add(group);
-      else this.#byKey.set(group.key, new Set([group]));
-    } else this.#ranges.add(group);
+    if (group.rangeEnd === "") this.#byKey.getOrInsert(group.key, new Set()).add(group);
+    else this.#ranges.add(group);
     return group;
   }
 

@@ -30,11 +30,11 @@ export class RecentWrites {
   add(key: string, dot: Dot): void {
     if (covers(this.#forgotten, dot)) return;
     const [actor, counter] = dot;
-    const chunks = this.#actors.get(actor) ?? new Map<number, Map<number, string>>();
+    const chunks = this.#actors.getOrInsertComputed(actor, () => new Map());
     const first = counter - (counter % CHUNK_WRITES);
-    const chunk = chunks.get(first) ?? new Map<number, string>();
+    const chunk = chunks.getOrInsertComputed(first, () => new Map());
     if (!chunk.has(counter)) this.#size++;
-    this.#actors.set(actor, chunks.set(first, chunk.set(counter, key)));
+    chunk.set(counter, key);
   }
 
   /** Iterates over the writes that `upTo` does not cover, each actor's oldest chunk first. */

@@ -172,9 +172,7 @@ export class Replica {
     for (const [key, ...dot] of this.#recent.after(seen.upTo)) {
       if (theirs.has(dot)) continue;
       if (++count > STEP_SIZE) break;
-      const dots = dotsByKey.get(key);
-      if (dots) dots.push(dot);
-      else dotsByKey.set(key, [dot]);
+      dotsByKey.getOrInsert(key, []).push(dot);
     }
     const all = [...dotsByKey].map(([key, dots]) => ({ key, dots, versions: this.get(key) }));
     const { changes, isLast } = fillPage(all, limit);

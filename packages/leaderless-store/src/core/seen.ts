@@ -33,8 +33,7 @@ export class Seen {
 
   add([actor, counter]: Dot): void {
     if (counter <= (this.#upTo[actor] ?? 0)) return;
-    const beyond = this.#beyond.get(actor) ?? new Set();
-    this.#beyond.set(actor, beyond.add(counter));
+    this.#beyond.getOrInsertComputed(actor, () => new Set()).add(counter);
     this.#advance(actor, this.#upTo[actor] ?? 0);
   }
 

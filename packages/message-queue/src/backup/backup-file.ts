@@ -1,5 +1,5 @@
 /** A backup file is one full part, as in a cluster's backup. */
-import { createFile, encrypts, readChunks } from "@quorate/runtime/internal";
+import { createFile, encrypts, openFile, readChunks } from "@quorate/runtime/internal";
 import type { FileSystem } from "@quorate/runtime";
 import { BackupRecordsError } from "@quorate/runtime/backup-records/internal";
 import type { LeaderLink } from "../client/leader-link.ts";
@@ -31,14 +31,12 @@ export async function restoreFromFile(
   fileSystem: FileSystem,
   path: string,
 ): Promise<Record<string, number>> {
-  const file = await fileSystem.open(path, { readOnly: true });
+  await using file = await openFile(fileSystem, path, { readOnly: true });
   try {
     return await importParts(link, [() => readChunks(file)]);
   } catch (cause) {
     if (!hasCode(cause, "corrupt") && !(cause instanceof BackupRecordsError)) throw cause;
     const message = `${path} cannot be restored: ${(cause as Error).message}`;
     throw new QueueError("corrupt", message, { cause });
-  } finally {
-    await file.close();
   }
 }

@@ -249,9 +249,7 @@ function rangesOf(ids: ReadonlySet<string>): Map<number, OffsetRange[]> {
   const byPartition = new Map<number, OffsetRange[]>();
   for (const id of ids) {
     const [partition = 0, offset = 0] = id.split("-", 2).map(Number);
-    const ranges = byPartition.get(partition) ?? [];
-    ranges.push([offset, offset + 1]);
-    byPartition.set(partition, ranges);
+    byPartition.getOrInsert(partition, []).push([offset, offset + 1]);
   }
   for (const ranges of byPartition.values()) ranges.sort((a, b) => a[0] - b[0]);
   return byPartition;

@@ -118,8 +118,9 @@ export class LeaderLink {
   constructor(options: LinkOptions) {
     this.options = options;
     this.#overdue = new OverdueRequests(options, protocolOf(options.name), this.closed);
-    this.incarnation = incarnations.get(options.transport) ?? randomId(options.random);
-    incarnations.set(options.transport, this.incarnation);
+    this.incarnation = incarnations.getOrInsertComputed(options.transport, () =>
+      randomId(options.random),
+    );
   }
 
   get closed(): AbortSignal {

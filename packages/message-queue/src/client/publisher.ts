@@ -248,8 +248,7 @@ export class Publisher {
 
   async #send(topic: TopicState, partition: number, messages: readonly Pending[]): Promise<void> {
     const key = keyOf(topic.id, partition);
-    const session = this.#sessions.get(key) ?? { producer: undefined, epoch: 0, sequence: 0 };
-    this.#sessions.set(key, session);
+    const session = this.#sessions.getOrInsert(key, { producer: undefined, epoch: 0, sequence: 0 });
     try {
       session.producer ??= await this.#link.call("newProducer", {}, this.#timeLeftFor(messages));
       const records = messages.map(({ record }) => record);

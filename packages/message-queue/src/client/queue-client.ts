@@ -107,9 +107,7 @@ export class QueueClient implements AsyncDisposable {
     const codec = isSchema(format) ? schemaCodec(format) : format;
     validate.argument("codec", codec, CODEC);
     return new Topic(name, codec, this.#link, () => {
-      let publisher = this.#publishers.get(name);
-      if (!publisher) this.#publishers.set(name, (publisher = new Publisher(this.#link, name)));
-      return publisher;
+      return this.#publishers.getOrInsertComputed(name, () => new Publisher(this.#link, name));
     });
   }
 

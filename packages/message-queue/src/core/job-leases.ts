@@ -104,8 +104,7 @@ export function dispatchJobs(step: Step, dispatch: Dispatch): JobLocation[] | un
   const waiting = dispatch.reports.flatMap((report) => applyReport(step, group, report));
   if (!isCurrent) return undefined;
   for (const { key, next, ahead, jobs } of dispatch.intakes) {
-    const position = group.positions.get(key) ?? { offset: 0, metadata: "" };
-    group.positions.set(key, position);
+    const position = group.positions.getOrInsert(key, { offset: 0, metadata: "" });
     if (step.version >= 5) trackBuried(position);
     position.offset = next;
     delete position.resetOffset;

@@ -83,9 +83,8 @@ export function restorePosition({ state, version }: Step, restored: RestoredPosi
   if (!isBeingRestored(state, splitKey(key)[0])) return;
   const group = groupOf(state, restored.group);
   if (sizeOf(group) === 0) group.protocolType = restored.protocolType;
-  const position = group.positions.get(key) ?? { offset, metadata };
+  const position = group.positions.getOrInsert(key, { offset, metadata });
   for (const [jobOffset, job] of restored.jobs) (position.jobs ??= new Map()).set(jobOffset, job);
-  group.positions.set(key, position);
   if (version < 4) return;
   const { ahead, cancelled, jobsOf } = restored;
   if (ahead) position.ahead = { offset: ahead.offset, deferred: ahead.deferred };

@@ -45,10 +45,9 @@ export class DeadLetterCounter {
     const totals = new Map<string, { count: number; topics: string[] }>();
     for (const [key, partition] of this.#broker.state.partitions) {
       for (const [origin, count] of await this.#countIn(key, partition)) {
-        const total = totals.get(origin) ?? { count: 0, topics: [] };
+        const total = totals.getOrInsert(origin, { count: 0, topics: [] });
         total.count += count;
         if (!total.topics.includes(partition.topic)) total.topics.push(partition.topic);
-        totals.set(origin, total);
       }
     }
     return totals;

@@ -266,11 +266,11 @@ export class Dispatchers {
   }
 
   of({ group, topic }: WorkerIdentity): Dispatcher {
-    const groups = this.#all.get(topic) ?? new Map<string, Dispatcher>();
-    const dispatcher =
-      groups.get(group) ?? new Dispatcher(this.#broker, group, topic, this.#trials);
-    this.#all.set(topic, groups.set(group, dispatcher));
-    return dispatcher;
+    const groups = this.#all.getOrInsertComputed(topic, () => new Map());
+    return groups.getOrInsertComputed(
+      group,
+      () => new Dispatcher(this.#broker, group, topic, this.#trials),
+    );
   }
 
   /** @param subject A partition key or a group name. */

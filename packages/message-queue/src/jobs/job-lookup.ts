@@ -236,7 +236,7 @@ function runningIn({ state }: Broker, { group, topic }: Scope): Map<PartitionKey
   const running = new Map<PartitionKey, Set<number>>();
   for (const { held } of leasesOn(state, group, topic).values()) {
     for (const [key, offset] of held.values())
-      running.set(key, (running.get(key) ?? new Set()).add(offset));
+      running.getOrInsertComputed(key, () => new Set()).add(offset);
   }
   return running;
 }

@@ -140,9 +140,7 @@ export class Lanes {
   block({ key, offset, state, lanes }: LaneJob): void {
     const job = { key, offset, state, lanes };
     for (const lane of lanes) {
-      const jobs = this.#blocked.get(lane) ?? new MinHeap<LaneJob>(isBefore);
-      this.#blocked.set(lane, jobs);
-      jobs.push(job);
+      this.#blocked.getOrInsertComputed(lane, () => new MinHeap<LaneJob>(isBefore)).push(job);
     }
     const turn = lanes.at(-1)!;
     this.#turns.set(turn, (this.#turns.get(turn) ?? 0) + 1);

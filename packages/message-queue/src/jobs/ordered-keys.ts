@@ -45,9 +45,7 @@ export class OrderedKeys {
 
   /** Admits a job, even if another one of its key has been. */
   hold({ key, offset, state }: WaitingJob, keyHash: number): void {
-    const turns = this.#turns.get(keyHash) ?? { admitted: 0 };
-    turns.admitted++;
-    this.#turns.set(keyHash, turns);
+    this.#turns.getOrInsert(keyHash, { admitted: 0 }).admitted++;
     this.#admitted.set(leaseId(key, offset), { job: { key, offset, state }, keyHash });
   }
 
@@ -62,9 +60,11 @@ export class OrderedKeys {
 
   /** Keeps a delayed job until the messages that were published before its due time have arrived. */
   addOverdue({ key, offset, state }: WaitingJob, keyHash: number, dueAtMs: number): void {
-    const jobs = this.#overdue.get(key) ?? new MinHeap<Ranked & { keyHash: number }>(byRank);
+    const jobs = this.#overdue.getOrInsertComputed(
+      key,
+      () => new MinHeap<Ranked & { keyHash: number }>(byRank),
+    );
     jobs.push({ key, offset, state, keyHash, rank: dueAtMs });
-    this.#overdue.set(key, jobs);
   }
 
   /** Lets the delayed jobs that were due by `timeMs` arrive, and returns those that are admitted. */

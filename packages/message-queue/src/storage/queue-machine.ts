@@ -153,9 +153,7 @@ export class QueueMachine implements StateMachine {
   }
 
   logOf(key: PartitionKey): PartitionLog {
-    let log = this.#logs.get(key);
-    if (!log) this.#logs.set(key, (log = new PartitionLog(this.#files)));
-    return log;
+    return this.#logs.getOrInsertComputed(key, () => new PartitionLog(this.#files));
   }
 
   apply(entries: readonly Committed[]): Uint8Array[] {

@@ -4,8 +4,8 @@
  * The reserve is a directory of small files. Removing a file needs no space on any file system,
  * including an encrypted one, and releasing one file at a time leaves little for other writers.
  */
-import { type File, type FileSystem, FileSystemError } from "@quorate/runtime";
-import { serialQueue } from "@quorate/runtime/internal";
+import { type File, type FileSystem } from "@quorate/runtime";
+import { ifExists, serialQueue } from "@quorate/runtime/internal";
 import { isNoSpace, withFile } from "./segments.ts";
 
 /**
@@ -56,10 +56,7 @@ export class Reserve {
   static async open(fileSystem: FileSystem, directory: string | undefined): Promise<Reserve> {
     const reserve = new Reserve(fileSystem, directory);
     if (directory === undefined) return reserve;
-    const names = await fileSystem.list(directory).catch((error: unknown) => {
-      if (error instanceof FileSystemError && error.code === "not-found") return [];
-      throw error;
-    });
+    const names = (await ifExists(fileSystem.list(directory))) ?? [];
     const others = new Set(names.filter((name) => /^\d+$/.test(name)));
     while (others.delete(String(reserve.#files + 1))) reserve.#files++;
     for (const name of others) await fileSystem.remove(`${directory}/${name}`);
@@ -194,10 +191,8 @@ export class Reserve {
   #releaseFile(keptFiles: number): Promise<boolean> {
     return this.#change(async () => {
       if (this.#files <= keptFiles) return false;
-      await this.#fileSystem.remove(`${this.#directory}/${this.#files--}`).catch((error) => {
-        // An operator may have deleted the file to make room.
-        if (!(error instanceof FileSystemError && error.code === "not-found")) throw error;
-      });
+      // An operator may have deleted the file to make room.
+      await ifExists(this.#fileSystem.remove(`${this.#directory}/${this.#files--}`));
       return true;
     });
   }

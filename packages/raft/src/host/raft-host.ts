@@ -211,8 +211,7 @@ export class RaftHost implements AsyncDisposable {
     );
     const { transport, clock, random, fileSystem } = this.#dependencies;
     const directory = this.#snapshotDirectory(group);
-    const first = this.#spellings.get(group.toLowerCase()) ?? group;
-    this.#spellings.set(group.toLowerCase(), first);
+    const first = this.#spellings.getOrInsert(group.toLowerCase(), group);
     const whenFree = (): Promise<void> =>
       first === group ? free : free.then(() => this.#requireSeparateDirectories([first, group]));
     const owner = {

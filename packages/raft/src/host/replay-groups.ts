@@ -32,8 +32,7 @@ export async function replayGroups(log: Wal): Promise<ReplayedLog> {
     const record = decodeRecord(bytes, true);
     if (record.kind === "deleting" || record.kind === "deleted") replays.delete(record.group);
     if (record.kind === "deleted") continue;
-    let replay = replays.get(record.group);
-    if (!replay) replays.set(record.group, (replay = new GroupReplay()));
+    const replay = replays.getOrInsertComputed(record.group, () => new GroupReplay());
     replay.take(record, place, bytes.length);
   }
   const groups = new Map([...replays].map(([group, replay]) => [group, replay.finish()]));

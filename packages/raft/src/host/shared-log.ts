@@ -237,11 +237,7 @@ export class SharedLog {
   }
 
   #placesOf(group: string): GroupPlaces {
-    const known = this.#groups.get(group);
-    if (known) return known;
-    const places = new GroupPlaces();
-    this.#groups.set(group, places);
-    return places;
+    return this.#groups.getOrInsertComputed(group, () => new GroupPlaces());
   }
 
   #isLiveAt(place: number, record: SharedRecord): boolean {

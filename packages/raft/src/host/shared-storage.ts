@@ -1,8 +1,8 @@
 import { rmdir } from "node:fs/promises";
 import { Entries, type Entry, type Persisted, SnapshotStore } from "@quorate/replication/internal";
 import type { LogPosition } from "@quorate/replication/driver";
-import { type FileSystem, FileSystemError } from "@quorate/runtime";
-import { usesSystemPaths } from "@quorate/runtime/internal";
+import type { FileSystem } from "@quorate/runtime";
+import { ifExists, usesSystemPaths } from "@quorate/runtime/internal";
 import type { Write } from "../core/persistence.ts";
 import type { RecoveredState } from "../core/server.ts";
 import { type HardStateRecord, RecordedStorageIds } from "../storage/hard-state-record.ts";
@@ -86,13 +86,8 @@ export interface SharedStorageOptions {
 
 /** Durably removes a group's snapshot files, and on a real disk tries to remove their directory. */
 export async function removeSnapshots(directory: string, fileSystem: FileSystem): Promise<void> {
-  let names: string[];
-  try {
-    names = await fileSystem.list(directory);
-  } catch (error) {
-    if (error instanceof FileSystemError && error.code === "not-found") return;
-    throw error;
-  }
+  const names = await ifExists(fileSystem.list(directory));
+  if (!names) return;
   for (const name of names) {
     if (name.startsWith("snapshot-")) await fileSystem.remove(`${directory}/${name}`);
   }

@@ -77,13 +77,12 @@ export class FailureDetector {
    * repeatedly.
    */
   watch(peer: string, listener: SilenceListener): Unsubscribe {
-    const watched = this.#watched.get(peer) ?? {
+    const watched = this.#watched.getOrInsertComputed(peer, () => ({
       listeners: new Set(),
       silence: new Silence(this.#suspectAfterMs),
       hasSentMessage: false,
       incarnation: undefined,
-    };
-    this.#watched.set(peer, watched);
+    }));
     watched.silence.end();
     watched.listeners.add(listener);
     return () => void watched.listeners.delete(listener);

@@ -1,11 +1,7 @@
-import { type FileSystem, FileSystemError } from "@quorate/runtime";
+import type { FileSystem } from "@quorate/runtime";
+import { ifExists } from "@quorate/runtime/internal";
 
 /** Lists a directory. One that does not exist has no entries. */
 export async function namesIn(directory: string, fileSystem: FileSystem): Promise<string[]> {
-  try {
-    return await fileSystem.list(directory);
-  } catch (error) {
-    if (error instanceof FileSystemError && error.code === "not-found") return [];
-    throw error;
-  }
+  return (await ifExists(fileSystem.list(directory))) ?? [];
 }

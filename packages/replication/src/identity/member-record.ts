@@ -1,5 +1,5 @@
 import type { FileSystem } from "@quorate/runtime";
-import { rejectEncrypted, replaceFile } from "@quorate/runtime/internal";
+import { openFile, rejectEncrypted, replaceFile } from "@quorate/runtime/internal";
 import { recoverableDirectory, ReplicationError } from "../replication-error.ts";
 import { isAddress, isAddressList, LOCAL_ADDRESS } from "./member-address.ts";
 import { parseObject } from "../parse-object.ts";
@@ -55,14 +55,10 @@ export async function readRecord(
     );
   }
   const path = `${directory}/${FILE}`;
-  const file = await fileSystem.open(path);
-  try {
-    const bytes = new Uint8Array(Math.min(await file.size(), MAX_FILE_BYTES));
-    await file.read(bytes, 0);
-    return decodeRecord(path, bytes);
-  } finally {
-    await file.close();
-  }
+  await using file = await openFile(fileSystem, path);
+  const bytes = new Uint8Array(Math.min(await file.size(), MAX_FILE_BYTES));
+  await file.read(bytes, 0);
+  return decodeRecord(path, bytes);
 }
 
 /**

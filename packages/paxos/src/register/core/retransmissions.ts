@@ -72,8 +72,7 @@ export class Retransmissions {
     const { routes, send } = this.#parts;
     const inFlightBytes = routes.size * (ITEM_OVERHEAD_BYTES + this.#valueBytes);
     if (inFlightBytes <= MAX_UNPROBED_BYTES) return send(to, request);
-    const peer = this.#peers.get(to) ?? new Peer();
-    this.#peers.set(to, peer);
+    const peer = this.#peers.getOrInsertComputed(to, () => new Peer());
     if (peer.overdue.has(request.id)) return;
     peer.overdue.set(request.id, { request, probeId: undefined, hasLeftQueue: false });
   }

@@ -20,8 +20,7 @@ export class RewriteTally {
 
   /** Records the ballot that an acceptor has durably accepted. */
   add(from: string, ballot: Ballot): void {
-    const first = this.#first.get(from) ?? ballot;
-    this.#first.set(from, first);
+    const first = this.#first.getOrInsert(from, ballot);
     if (compareBallots(ballot, first) <= 0) return;
     this.#rewritten = withNode(this.#rewritten, this.#quorums.nodes, from);
   }

@@ -1,5 +1,5 @@
-import { type File, type FileSystem, FileSystemError } from "@quorate/runtime";
-import { encrypts, serialQueue } from "@quorate/runtime/internal";
+import { type File, type FileSystem } from "@quorate/runtime";
+import { encrypts, ifExists, serialQueue } from "@quorate/runtime/internal";
 import { TransportError } from "@quorate/transport";
 import type { LogPosition } from "../../core/entry.ts";
 import { ReplicationError } from "../../replication-error.ts";
@@ -265,11 +265,7 @@ export class SnapshotStore {
   }
 
   async #discard(path: string): Promise<void> {
-    try {
-      await this.#fileSystem.remove(path);
-    } catch (error) {
-      if (!(error instanceof FileSystemError && error.code === "not-found")) throw error;
-    }
+    await ifExists(this.#fileSystem.remove(path));
   }
 }
 

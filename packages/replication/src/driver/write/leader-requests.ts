@@ -72,12 +72,10 @@ export class LeaderRequests {
   }
 
   #recipient(name: string): Recipient {
-    let recipient = this.#recipients.get(name);
-    if (!recipient) {
-      recipient = { waiting: new Set(), lastContactMs: this.#timing.clock.now() };
-      this.#recipients.set(name, recipient);
-    }
-    return recipient;
+    return this.#recipients.getOrInsertComputed(name, () => ({
+      waiting: new Set(),
+      lastContactMs: this.#timing.clock.now(),
+    }));
   }
 
   #checkAfter(delayMs: number, name: string, former: Recipient): void {
