@@ -12,9 +12,9 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "replicate() passes the readiness probe before it has tried its migration",
-      file: "packages/replication/src/replicate/readiness/readiness.ts",
-      original: "return this.#hasMigrationPassed && !this.#migrationFailure;",
-      planted: "return !this.#migrationFailure;",
+      file: "packages/replication/src/replicate/readiness/phase.ts",
+      original: 'return migration === "passed";',
+      planted: "return !(migration instanceof Error);",
     },
     {
       bug: "replicate() trusts the later of two clocks",
@@ -66,9 +66,9 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "replicate() serves before it has added a new property",
-      file: "packages/replication/src/replicate/readiness/readiness.ts",
-      original: "isConverted && !newProperties && this.isUsable",
-      planted: "isConverted && (!newProperties || true) && this.isUsable",
+      file: "packages/replication/src/replicate/readiness/phase.ts",
+      original: "if (replica.newProperties) return",
+      planted: "if (replica.newProperties && false) return",
     },
   ],
 };

@@ -13,13 +13,12 @@ import { applyAction } from "./plain-calls.ts";
 import { changeRandomly, describeGraph, integersOf, objectsOf, unrolled } from "./random-action.ts";
 
 const FIRST_SEED = 1_000 * Number(process.env["QUORATE_SEED"] ?? 1);
-const UNOBSERVED = new Proxy({}, { get: () => () => false });
 const STILL = { now: () => 0 };
 
 /** Replicas of one program, and the log that they apply. */
 function createReplicas(definition, count = 1) {
   const program = toProgram(definition);
-  const replicas = Array.from({ length: count }, () => new Replica(program, UNOBSERVED));
+  const replicas = Array.from({ length: count }, () => new Replica(program, "node"));
   let [index, sequence] = [0, 0];
   const commit = (...entries) => {
     const committed = entries.map((entry) => ({ index: ++index, command: encodeEntry(entry) }));

@@ -18,7 +18,7 @@ function createRunner(outcomes = []) {
     state: {},
     actions: { store: (state, length) => void (state.bytes = new Uint8Array(length)) },
   });
-  const machine = new Replica(program, new Proxy({}, { get: () => () => false }));
+  const machine = new Replica(program, "me");
   const apply = (command) => machine.apply([{ index: machine.index + 1, command }]);
   apply(encodeEntry({ kind: "begin", id: "t" }));
   apply(encodeEntry({ kind: "part", id: "t", part: 0, frame: 0, bytes: encodeValue({}) }));

@@ -93,6 +93,7 @@ const actions = {
 };
 const initial = { map: new Map(), fields: {}, list: [] };
 const program = { actions: new Map(Object.entries(actions)), state: initial, version: 1 };
+/** The previous release's replica takes an observer, where today's takes an ID and only compares it. */
 const UNOBSERVED = new Proxy({}, { get: () => () => false });
 /** The first byte of an entry in a log of calls. */
 const CALL_LOG = 0xa1;

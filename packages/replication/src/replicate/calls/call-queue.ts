@@ -87,6 +87,10 @@ export class CallQueue {
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    parts.replica.observe({
+      applying: (batch) => this.#applying(batch),
+      applied: (batch, errors) => this.#applied(batch, errors),
+    });
   }
 
   /** Resolves when every call made so far has settled. */
@@ -168,20 +172,25 @@ export class CallQueue {
 
   readonly #countFailure = (): void => void this.#failedCalls++;
 
-  /** Reports that the local replica is about to apply a batch. */
-  applying(sequence: number): void {
-    if (this.#inFlight && sequence === this.#sequence)
-      endPhase(this.#inFlight.calls, "replicationMs", this.#inFlight.submission.firstRunMs);
+  /** Returns the batch in flight, if it is the one that has run. */
+  #inFlightOf({ caller, sequence }: RanBatch): InFlight | undefined {
+    return caller === this.#parts.caller && sequence === this.#sequence
+      ? this.#inFlight
+      : undefined;
   }
 
-  /** Same as `ReplicaObserver.applied`, for a batch of this node. */
-  applied(
-    { sequence, outcomes, run, results }: RanBatch,
-    errors: ReadonlyMap<number, unknown>,
-  ): void {
-    if (!this.#inFlight || sequence !== this.#sequence) return;
-    this.#inFlight.calls = this.#inFlight.calls.slice(0, outcomes.length);
-    const { calls, submission } = this.#inFlight;
+  #applying(batch: RanBatch): void {
+    const inFlight = this.#inFlightOf(batch);
+    if (inFlight) endPhase(inFlight.calls, "replicationMs", inFlight.submission.firstRunMs);
+  }
+
+  /** Same as `ReplicaObserver.applied`. */
+  #applied(batch: RanBatch, errors: ReadonlyMap<number, unknown>): void {
+    const inFlight = this.#inFlightOf(batch);
+    if (!inFlight) return;
+    const { outcomes, run, results } = batch;
+    inFlight.calls = inFlight.calls.slice(0, outcomes.length);
+    const { calls, submission } = inFlight;
     endPhase(calls, "applyMs");
     const endings: readonly Ending[] =
       run === undefined

@@ -45,7 +45,7 @@ export function localSource(parts: Parts): TopicSource {
         return { kind: "no-session" };
       }
       await readiness.until(canServe, clock.now() + ATTEMPT_MS);
-      const take = canServe() && (await hub.wait(OWN_FEED, request));
+      const take = canServe() && (await hub.wait(OWN_FEED, request, log.status().clusterId));
       const reply = take && readiness.isReadable && take();
       if (reply) return reply;
       const problem = { code: "unavailable", message: readiness.describe() } as const;

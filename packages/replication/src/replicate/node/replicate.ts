@@ -153,9 +153,8 @@ export async function replicateWith<
     isClockShared: testCluster !== undefined,
     fileSystem: testCluster?.backupFileSystem ?? fileSystem,
   };
-  const node = new ReplicatedNode<StateOf<State>, A, Q & QueriesOf<State>>(settings);
   return outsideTraces(() =>
-    node.start((machine) =>
+    ReplicatedNode.start<StateOf<State>, A, Q & QueriesOf<State>>(settings, (machine) =>
       startRunningMember({ ...memberOptions, log }, { ...injected, consensus, machine }),
     ),
   );

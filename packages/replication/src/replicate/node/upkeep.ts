@@ -87,13 +87,14 @@ export class Upkeep {
   }
 
   async #step(): Promise<void> {
-    this.#parts.peers.pollIfDue();
+    const { peers, readiness, sync, runner, timers } = this.#parts;
+    peers.pollIfDue();
     this.#warnAboutClocks();
-    // The problem depends on the members' profiles, which end no wait when they arrive.
-    if (this.#parts.readiness.upgradeProblem !== undefined) this.#parts.readiness.notify();
-    await this.#parts.sync.step();
-    this.#parts.runner.step();
-    this.#parts.timers.step();
+    // These phases depend on the members' profiles, which end no wait when they arrive.
+    if (readiness.phase === "in-doubt" || readiness.phase === "out-of-sync") readiness.notify();
+    await sync.step();
+    runner.step();
+    timers.step();
     if (!this.#isSnapshotDue() || this.#isSnapshotting) return;
     this.#isSnapshotting = true;
     void this.snapshot().then(() => (this.#isSnapshotting = false));

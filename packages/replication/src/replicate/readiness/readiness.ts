@@ -1,150 +1,107 @@
 import type { Clock } from "@quorate/runtime";
 import { ReplicationError } from "../../replication-error.ts";
 import { Waiters } from "../../waiters.ts";
-import type { Program } from "../definition/definition.ts";
-import { describeRenaming } from "../replica/declared-properties.ts";
-import type { Replica } from "../replica/replica.ts";
-import type { Peers } from "./peers.ts";
+import { defer } from "../history/action-history.ts";
+import {
+  allowsRollout,
+  describePhase,
+  errorOf,
+  type Facts,
+  type MigrationOutcome,
+  type Phase,
+  phaseOf,
+  SERVICE,
+} from "./phase.ts";
 
-interface Parts {
-  readonly program: Program;
-  readonly replica: Replica;
+interface Parts extends Pick<Facts, "program" | "replica" | "peers" | "firstRestore"> {
   readonly clock: Clock;
-  readonly peers: () => Peers;
   /** Describes the problems of the log and the connections. */
   readonly explainMember: () => readonly string[];
-  /** Undefined without `restoreFrom`. */
-  readonly firstRestore: { explain(): string } | undefined;
 }
 
-/** Decides whether this node may serve calls and reads, says why not, and waits until it may. */
+/**
+ * Records the events on which a node's `Phase` depends, and lets its parts wait for a condition.
+ *
+ * Stopping is not a phase. From `beginStop` until `stop`, new calls and reads are rejected, while
+ * those in flight continue as the phase allows.
+ */
 export class Readiness {
-  readonly #parts: Parts;
+  readonly #facts: Facts;
+  readonly #explainMember: Parts["explainMember"];
   readonly #waiters: Waiters;
   readonly #onSettled = (): void => {
     if (--this.#pending === 0 && this.#isStopping) this.notify();
   };
   /** The number of tracked operations that have not settled. */
   #pending = 0;
-  #isCaughtUp = false;
-  /** Whether the state was already newer than this node's code when the node caught up. */
-  #hasStartedOutdated = false;
-  /** Whether a trial run of the migration has succeeded on this node. */
-  #hasMigrationPassed = false;
   #isStopping = false;
-  #stopped: ReplicationError | undefined;
-  #migrationFailure: ReplicationError | undefined;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
-    this.#waiters = new Waiters(parts.clock);
+  constructor({ program, replica, peers, firstRestore, clock, explainMember }: Parts) {
+    this.#facts = {
+      program,
+      replica,
+      peers,
+      firstRestore,
+      versionAtCatchUp: undefined,
+      migration: "untried",
+      stopError: undefined,
+    };
+    this.#explainMember = explainMember;
+    this.#waiters = new Waiters(clock);
+    replica.observe({ advanced: () => this.notify() });
   }
 
-  /** Whether the replica has applied everything that was committed before this node started. */
-  get isCaughtUp(): boolean {
-    return this.#isCaughtUp;
-  }
-
-  get isStopped(): boolean {
-    return this.#stopped !== undefined;
-  }
-
-  get isStopping(): boolean {
-    return this.#isStopping;
-  }
-
-  get hasMigrationFailed(): boolean {
-    return this.#migrationFailure !== undefined && this.#isOlder;
-  }
-
-  /** Why this node's new properties must not be added, if they seem to replace others. */
-  get unversionedRenaming(): string | undefined {
-    const { program, replica } = this.#parts;
-    const { state, declared = [], newProperties } = replica;
-    if (!newProperties || !this.#isCaughtUp) return undefined;
-    return describeRenaming(program, state, declared, newProperties);
-  }
-
-  /** Whether the state can be trusted, and has the version that this node's code expects. */
-  get isUsable(): boolean {
-    const { replica, program } = this.#parts;
-    return !replica.doubt && replica.version === program.version && !this.#stopped;
-  }
-
-  get isReadable(): boolean {
-    const { isConverted, newProperties } = this.#parts.replica;
-    return this.#isCaughtUp && isConverted && !newProperties && this.isUsable;
-  }
-
-  /** Whether the cluster is new, and serves nothing until a backup is installed. */
-  get awaitsBackup(): boolean {
-    const { replica, firstRestore, peers } = this.#parts;
-    return replica.version === 0 && (firstRestore !== undefined || peers().anyAwaitsBackup);
-  }
-
-  /** Describes a problem that keeps an earlier release's state from being converted, and its remedy. */
-  get upgradeProblem(): string | undefined {
-    const { replica, peers } = this.#parts;
-    if (replica.isConverted || !this.#isCaughtUp) return undefined;
-    if (!replica.doubt || !peers().doAllDoubt) return undefined;
-    return (
-      `${replica.doubt}. Start one node with the actions and the version that made the call, or ` +
-      "call repair() to accept this node's replay"
-    );
+  get phase(): Phase {
+    return phaseOf(this.#facts);
   }
 
   /** Whether a batch that is proposed now is likely to be applied. */
   get isReady(): boolean {
-    return this.isReadable && !this.#parts.replica.transfer;
+    return SERVICE[this.phase] === "serves-all";
   }
 
-  /** Whether waiting is pointless, because only an operator can make this node ready. */
-  get isHopeless(): boolean {
-    return this.#fatalError() !== undefined;
-  }
-
-  /** Whether nodes with older code serve the state, until more voters are upgraded. */
-  get isAwaitingRollout(): boolean {
-    if (!this.#isCaughtUp || !this.#isOlder || !this.#parts.replica.isConverted) return false;
-    const peers = this.#parts.peers();
-    return peers.anyRunsVersion(this.#parts.replica.version) && !peers.isMajorityUpgraded;
+  get isReadable(): boolean {
+    const service = SERVICE[this.phase];
+    return service === "serves-all" || service === "serves-reads";
   }
 
   /** Whether calls and reads fail without waiting. */
   get isRejecting(): boolean {
-    return this.isHopeless || this.isAwaitingRollout || this.upgradeProblem !== undefined;
+    const service = SERVICE[this.phase];
+    return service === "rejects" || service === "fails";
   }
 
-  get needsTrialMigration(): boolean {
-    return this.isAwaitingRollout && !this.#hasMigrationPassed && !this.#migrationFailure;
+  /** Whether waiting is pointless, because only an operator can make this node ready. */
+  get isHopeless(): boolean {
+    return SERVICE[this.phase] === "fails";
   }
 
-  /**
-   * Whether a rolling deployment may continue. An orchestrator waits for every node, so this also
-   * holds for two kinds of node that cannot serve until the deployment continues: an upgraded node
-   * whose trial migration has passed, and an old node that was running when the state was migrated.
-   */
+  /** Whether a rolling deployment may continue to the next node. */
   get allowsRollout(): boolean {
-    const { replica, program } = this.#parts;
-    if (!this.#isCaughtUp || this.#isStopping || this.#stopped) return false;
-    if (!replica.isConverted) return false;
-    if (this.#isOlder) return this.#hasMigrationPassed && !this.#migrationFailure;
-    return replica.version > program.version ? !this.#hasStartedOutdated : this.isReadable;
+    return !this.#isStopping && allowsRollout(this.phase, this.#facts);
+  }
+
+  /** Whether the replica has applied everything that was committed before this node started. */
+  get isCaughtUp(): boolean {
+    return this.#facts.versionAtCatchUp !== undefined;
   }
 
   caughtUp(): void {
-    this.#isCaughtUp = true;
-    this.#hasStartedOutdated = this.#parts.replica.version > this.#parts.program.version;
+    this.#facts.versionAtCatchUp = this.#facts.replica.version;
     this.notify();
   }
 
-  trialMigrationPassed(): void {
-    this.#hasMigrationPassed = true;
+  get migration(): MigrationOutcome {
+    return this.#facts.migration;
   }
 
-  migrationFailed(error: ReplicationError): void {
-    this.#migrationFailure = error;
+  recordMigration(outcome: MigrationOutcome): void {
+    this.#facts.migration = outcome;
     this.notify();
+  }
+
+  get isStopping(): boolean {
+    return this.#isStopping;
   }
 
   /** Rejects new calls and reads, while those in flight continue. */
@@ -153,14 +110,18 @@ export class Readiness {
     this.notify();
   }
 
+  get isStopped(): boolean {
+    return this.#facts.stopError !== undefined;
+  }
+
   stop(cause?: Error): void {
     const message = cause ? `the node has stopped: ${cause.message}` : "the node has stopped";
-    this.#stopped ??= new ReplicationError("stopped", message, cause && { cause });
+    this.#facts.stopError ??= new ReplicationError("stopped", message, cause && { cause });
     this.notify();
   }
 
   requireRunning(): void {
-    if (this.#stopped) throw this.#stopped;
+    if (this.#facts.stopError) throw this.#facts.stopError;
     if (this.#isStopping) throw new ReplicationError("stopped", "the node is stopping");
   }
 
@@ -204,10 +165,21 @@ export class Readiness {
     return this.#waiters.until(() => holds() || this.isStopped, deadlineMs, signal);
   }
 
+  /** Calls `callback` asynchronously once the state is readable, unless the node stops first. */
+  whenReadable(callback: () => void): void {
+    const run = (): void => {
+      if (this.isReadable) callback();
+      else if (!this.isStopped) this.whenReadable(callback);
+    };
+    void this.until(() => this.isReadable, Infinity).then(() => defer(run));
+  }
+
   /** The error for an operation that gave up waiting. `consequence` starts a timeout's message. */
   unavailable(consequence: string): ReplicationError {
-    const message = `${consequence}: ${this.describe()}`;
-    return this.#fatalError() ?? new ReplicationError("unavailable", message);
+    return (
+      errorOf(this.phase, this.#facts) ??
+      new ReplicationError("unavailable", `${consequence}: ${this.describe()}`)
+    );
   }
 
   describe(): string {
@@ -215,57 +187,8 @@ export class Readiness {
   }
 
   explain(): string[] {
-    const own = this.#fatalError()?.message ?? this.#obstacle();
-    const others = this.#stopped ? [] : this.#parts.explainMember();
+    const own = describePhase(this.phase, this.#facts);
+    const others = this.isStopped ? [] : this.#explainMember();
     return own === undefined ? [...others] : [own, ...others];
-  }
-
-  /** Whether the state has an older version than this node's code. */
-  get #isOlder(): boolean {
-    return this.#parts.replica.version < this.#parts.program.version;
-  }
-
-  #fatalError(): ReplicationError | undefined {
-    const { replica, program } = this.#parts;
-    if (this.#stopped) return this.#stopped;
-    if (replica.version > program.version) {
-      const versions = `version ${replica.version}, but this node's code has ${program.version}`;
-      return new ReplicationError(
-        "version-mismatch",
-        `the state has ${versions}; upgrade this node`,
-      );
-    }
-    if (this.hasMigrationFailed) return this.#migrationFailure;
-    const renaming = this.unversionedRenaming;
-    if (renaming) return new ReplicationError("version-mismatch", renaming);
-    // A member that is down may return with a state that needs no replay.
-    const problem = this.upgradeProblem;
-    const isFinal = problem && this.#parts.peers().silent.length === 0;
-    return isFinal ? new ReplicationError("out-of-sync", problem) : undefined;
-  }
-
-  #obstacle(): string | undefined {
-    const { replica, program } = this.#parts;
-    if (!this.#isCaughtUp)
-      return (
-        this.#parts.peers().refusal ??
-        "this node has not yet caught up with a majority of the voters"
-      );
-    const upgrading = this.upgradeProblem;
-    if (upgrading !== undefined) return upgrading;
-    if (this.awaitsBackup)
-      return this.#parts.firstRestore?.explain() ?? "another member is restoring a backup";
-    if (replica.version === 0) return "the initial state is being installed";
-    if (!replica.isConverted) return "the state of an earlier release is being converted";
-    if (this.#isOlder && replica.transfer?.pauseMs !== undefined)
-      return `calls wait while the state is migrated from version ${replica.version} to ${program.version}`;
-    if (this.#isOlder) {
-      return (
-        `the state has version ${replica.version}, and is migrated once a majority of the voters ` +
-        `run version ${program.version}; until then, use a node with the older code`
-      );
-    }
-    if (replica.newProperties) return "the new properties of the state option are being added";
-    return replica.transfer && "actions are suspended while a state is copied to all replicas";
   }
 }

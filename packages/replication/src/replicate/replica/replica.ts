@@ -50,28 +50,26 @@ export interface FrozenReplica extends VersionedState {
 
 /** Receives a replica's events. Its methods are called during `apply` and must not throw. */
 export interface ReplicaObserver {
-  /** The ID in this node's own batches. */
-  readonly caller: string;
-  applying(batch: RanBatch): void;
+  applying?(batch: RanBatch): void;
   /**
    * @param errors If another node ran this node's batch: what its rejected calls throw on this one,
    * by position. Unlike the errors in the log, they are instances of the program's classes.
    */
-  applied(batch: RanBatch, errors: ReadonlyMap<number, unknown>): void;
-  /** Whether `ran` is called. */
-  wantsActions(): boolean;
+  applied?(batch: RanBatch, errors: ReadonlyMap<number, unknown>): void;
+  /** `ran` is called only while this returns true for some observer. */
+  wantsActions?(): boolean;
   /** Called with the actions of a round that did not throw. */
-  ran(round: AppliedRound): void;
+  ran?(round: AppliedRound): void;
   /** Called with the events of a round, if it has any. */
-  emitted(events: readonly TopicEvent[]): void;
+  emitted?(events: readonly TopicEvent[]): void;
   /** Called for a change that code without `events` has made. */
-  missedEvents(): void;
+  missedEvents?(): void;
   /** Called with the actions that changed the state, or with none if no action did. */
-  changed(index: number, actions: readonly string[]): void;
+  changed?(index: number, actions: readonly string[]): void;
   /** Called when a transfer has replaced the state, or without an ID when a snapshot has. */
-  replaced(transferId?: string): void;
+  replaced?(transferId?: string): void;
   /** Called after each run of entries, and after a restore. */
-  advanced(): void;
+  advanced?(): void;
 }
 
 const NO_RESULT = new Uint8Array(0);
@@ -82,7 +80,8 @@ export class Replica implements StateMachine {
   /** Size of the last snapshot that this replica wrote. */
   snapshotBytes = 0;
   readonly #program: Program;
-  readonly #observer: ReplicaObserver;
+  readonly #caller: string;
+  readonly #observers: ReplicaObserver[] = [];
   #state: object = {};
   #timers: Timers;
   /** The states that snapshots and backups are reading. */
@@ -93,9 +92,10 @@ export class Replica implements StateMachine {
   #verification: Verification | undefined = { calls: [], divergence: undefined };
   #newProperties: object | undefined;
 
-  constructor(program: Program, observer: ReplicaObserver) {
+  /** @param caller The ID in this node's own batches. */
+  constructor(program: Program, caller: string) {
     this.#program = program;
-    this.#observer = observer;
+    this.#caller = caller;
     this.#timers = new Timers(program);
   }
 
@@ -172,6 +172,11 @@ export class Replica implements StateMachine {
     return { history, lastChange };
   }
 
+  /** Passes all later events to `observer`, after the observers that were added before it. */
+  observe(observer: ReplicaObserver): void {
+    this.#observers.push(observer);
+  }
+
   lastSequenceOf(caller: string): number {
     return this.#progress.sequences.get(caller) ?? 0;
   }
@@ -200,7 +205,7 @@ export class Replica implements StateMachine {
       if (!isOfCallLog(command)) this.#applyEntry(entry);
       else if (this.#verification) this.#replay(entry, this.#verification);
     }
-    this.#observer.advanced();
+    for (const observer of this.#observers) observer.advanced?.();
     return entries.map(() => NO_RESULT);
   }
 
@@ -238,7 +243,7 @@ export class Replica implements StateMachine {
     this.#receiver = new TransferReceiver(transfer);
     this.#verification = verification;
     this.#replaced();
-    this.#observer.advanced();
+    for (const observer of this.#observers) observer.advanced?.();
   }
 
   #applyEntry(entry: Entry): void {
@@ -293,26 +298,29 @@ export class Replica implements StateMachine {
   #applyRound({ base, hasEvents, batches }: Round): void {
     if (base !== this.revision || this.transfer) return;
     this.#revise();
-    const observer = this.#observer;
+    const observers = this.#observers;
     const { index } = this;
-    const ran = observer.wantsActions() ? new AppliedRound(index) : undefined;
+    const wantsActions = observers.some((observer) => observer.wantsActions?.());
+    const ran = wantsActions ? new AppliedRound(index) : undefined;
     for (const batch of batches) {
-      observer.applying(batch);
+      for (const observer of observers) observer.applying?.(batch);
       const errors = new Map<number, unknown>();
-      const needsErrors = batch.caller === observer.caller && batch.run === undefined;
+      const needsErrors = batch.caller === this.#caller && batch.run === undefined;
       const fired = this.#applyBatch(batch, needsErrors ? this.#retry(batch, errors) : undefined);
       ran?.add(batch, fired);
-      observer.applied(batch, errors);
+      for (const observer of observers) observer.applied?.(batch, errors);
     }
     if (this.version !== this.#program.version) return;
     // Listeners and subscribers count by log index, so they get all batches of a round at once.
-    if (ran && !ran.isEmpty) observer.ran(ran);
     const events = batches.flatMap((batch) => batch.events.map((event) => ({ index, ...event })));
     const changedBy = batches.flatMap((batch) => batch.changedBy);
-    if (events.length > 0) observer.emitted(events);
-    if (changedBy.length === 0) return;
-    if (!hasEvents) observer.missedEvents();
-    observer.changed(index, changedBy);
+    for (const observer of observers) {
+      if (ran && !ran.isEmpty) observer.ran?.(ran);
+      if (events.length > 0) observer.emitted?.(events);
+      if (changedBy.length === 0) continue;
+      if (!hasEvents) observer.missedEvents?.();
+      observer.changed?.(index, changedBy);
+    }
   }
 
   /** @param onRejected Called for each call that threw, while the state is the one that it saw. */
@@ -364,7 +372,8 @@ export class Replica implements StateMachine {
     for (const [name, value] of missing) setProperty(this.#state, name, value);
     adjustKeyCount(this.#state, missing.length);
     this.#findNewProperties();
-    if (missing.length > 0) this.#observer.changed(this.index, []);
+    if (missing.length === 0) return;
+    for (const observer of this.#observers) observer.changed?.(this.index, []);
   }
 
   #applyTransfer(entry: TransferEntry, isCurrent: boolean): void {
@@ -396,8 +405,10 @@ export class Replica implements StateMachine {
 
   #replaced(transferId?: string): void {
     this.#findNewProperties();
-    this.#observer.replaced(transferId);
-    this.#observer.changed(this.index, []);
+    for (const observer of this.#observers) {
+      observer.replaced?.(transferId);
+      observer.changed?.(this.index, []);
+    }
   }
 
   #findNewProperties(): void {

@@ -81,7 +81,7 @@ const MAX_CHANGES_BYTES = 1024 * 1024;
 
 /** Serves the clients of `connect()`. It makes one attempt per request, and the client retries. */
 export class ClientServer {
-  readonly traced: ServedCalls;
+  readonly #traced: ServedCalls;
   readonly #parts: Parts;
   readonly #clients = new Set<string>();
   readonly #subscriptions: Unsubscribe[];
@@ -92,7 +92,8 @@ export class ClientServer {
   constructor(parts: Parts) {
     const { transport } = parts;
     this.#parts = parts;
-    this.traced = new ServedCalls(parts.clock);
+    this.#traced = new ServedCalls(parts.clock);
+    parts.log.machine.observe(this.#traced);
     this.#turns = new QueryTurns(parts.clock);
     this.#subscriptions = [
       transport.onRequest(CLIENT_PROTOCOL, async (from, bytes, signal) =>
@@ -166,7 +167,7 @@ export class ClientServer {
     this.#batchesInFlight++;
     try {
       if (SERVED.hasSubscribers)
-        return await this.traced.trace(request, () => this.#propose(request, signal));
+        return await this.#traced.trace(request, () => this.#propose(request, signal));
       return await this.#propose(request, signal);
     } finally {
       this.#batchesInFlight--;
@@ -188,7 +189,7 @@ export class ClientServer {
       const message = `the call takes ${length} bytes, which exceeds log.maxCommandBytes`;
       return { kind: "rejected", problem: { code: "too-large", message } };
     }
-    this.traced.submitted(submission);
+    this.#traced.submitted(submission);
     // A retry would queue a second copy behind a large batch, so the leader waits for as long as
     // the client does. A follower keeps the usual timeout, because its own link may be the slow
     // one, and its reply then directs the client to the leader.
@@ -264,7 +265,7 @@ export class ClientServer {
   }
 
   async #events(from: string, bytes: Uint8Array, signal: AbortSignal): Promise<Reply> {
-    const { hub } = this.#parts;
+    const { hub, log } = this.#parts;
     const request = decodeValue(bytes) as EventsRequest | WakeRequest;
     if (request.kind === "wake") {
       hub?.wake(from);
@@ -279,7 +280,7 @@ export class ClientServer {
     }
     const earlier = this.#obstacle();
     if (earlier) return earlier;
-    const take = await hub.wait(from, request, signal);
+    const take = await hub.wait(from, request, log.status().clusterId, signal);
     return this.#obstacle() ?? take();
   }
 

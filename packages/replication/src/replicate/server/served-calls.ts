@@ -4,6 +4,7 @@ import type { WritePhases } from "@quorate/runtime/tracing";
 import { batchTraces } from "@quorate/transport/internal";
 import { WriteTiming } from "../../driver/write/write-timing.ts";
 import type { CallsRequest, Reply } from "../protocol/client-protocol.ts";
+import type { ReplicaObserver } from "../replica/replica.ts";
 import type { Submission } from "../rounds/submission.ts";
 
 export const SERVED: OperationChannel<"replicate:serve"> = new OperationChannel("replicate:serve");
@@ -17,7 +18,7 @@ interface TracedAttempt {
 }
 
 /** Publishes each call in a client's batch as an operation in the trace of its caller. */
-export class ServedCalls {
+export class ServedCalls implements ReplicaObserver {
   readonly #clock: Clock;
   /** The latest attempt of each client that has one in flight. */
   readonly #attempts = new Map<string, TracedAttempt>();

@@ -12,7 +12,6 @@ interface Parts {
   readonly clock: Clock;
   /** The index of the replica's last entry. */
   readonly index: () => number;
-  readonly clusterId: () => string | undefined;
 }
 
 interface Session {
@@ -104,11 +103,14 @@ export class TopicHub {
   async wait(
     feed: string,
     request: EventsRequest,
+    clusterId: string | undefined,
     signal?: AbortSignal,
   ): Promise<() => EventsReply> {
     const { clock, index } = this.#parts;
     const { sequence, added, removed, isImmediate } = request;
-    const session = request.isComplete ? this.#open(feed, request) : this.#sessions.get(feed);
+    const session = request.isComplete
+      ? this.#open(feed, request, clusterId)
+      : this.#sessions.get(feed);
     if (session?.sequence !== sequence - 1) return () => ({ kind: "no-session" });
     session.sequence = sequence;
     session.expiry?.cancel();
@@ -121,14 +123,18 @@ export class TopicHub {
     session.isWoken = false;
     return () =>
       this.#sessions.get(feed) === session
-        ? this.#take(session, addedAfter)
+        ? this.#take(session, addedAfter, clusterId)
         : { kind: "no-session" };
   }
 
-  #open(feed: string, { added, after, sequence }: EventsRequest): Session {
+  #open(
+    feed: string,
+    { added, after, sequence }: EventsRequest,
+    clusterId: string | undefined,
+  ): Session {
     this.#close(feed);
     // A cluster that replaces another one reuses its indices.
-    const index = after && after.clusterId === this.#parts.clusterId() ? after.index : -1;
+    const index = after && after.clusterId === clusterId ? after.index : -1;
     const topics = new Set(added);
     const session: Session = {
       topics,
@@ -142,7 +148,7 @@ export class TopicHub {
     return session;
   }
 
-  #take(session: Session, addedAfter: number): EventsReply {
+  #take(session: Session, addedAfter: number, clusterId: string | undefined): EventsReply {
     const queue = session.queue ?? [];
     let [count, bytes] = [0, 0];
     for (const event of queue) {
@@ -160,7 +166,7 @@ export class TopicHub {
       session.queue.length > 0
         ? events.at(-1)!.index
         : Math.max(session.index, this.#parts.index());
-    const upTo = { clusterId: this.#parts.clusterId(), index: session.index };
+    const upTo = { clusterId, index: session.index };
     return { kind: "events", events, isGap, addedAfter, upTo };
   }
 

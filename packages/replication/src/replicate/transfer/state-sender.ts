@@ -76,6 +76,7 @@ export class StateSender {
   constructor(parts: Parts) {
     this.#parts = parts;
     this.#replica = parts.log.machine;
+    this.#replica.observe({ replaced: (transferId) => this.#replaced(transferId) });
   }
 
   get isSending(): boolean {
@@ -120,7 +121,7 @@ export class StateSender {
   }
 
   /** Same as `ReplicaObserver.replaced`. */
-  replaced(transferId: string | undefined): void {
+  #replaced(transferId: string | undefined): void {
     if (!this.#sending) return;
     if (transferId === undefined) this.#sending.hasSkippedEntries = true;
     else if (transferId === this.#sending.id) this.#sending.isInstalled = true;

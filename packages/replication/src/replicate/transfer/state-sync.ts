@@ -46,24 +46,35 @@ export class StateSync {
 
   /** Takes the next step, if any is needed. Call it periodically once the replica has caught up. */
   async step(): Promise<void> {
-    const { program, readiness, peers, sender, writer, clock } = this.#parts;
+    const { readiness, peers, sender, writer, clock } = this.#parts;
     const replica = this.#replica;
     await sender.abortIfAbandoned();
     if (sender.isSending || replica.transfer) return;
-    // Version 0 means that no state has been installed yet.
-    if (replica.version === 0) return this.#installFirstState();
-    if (readiness.isReadable || readiness.hasMigrationFailed || readiness.unversionedRenaming)
-      return;
-    if (replica.version > program.version || clock.now() < this.#nextAttemptMs) return;
-    const { version, newProperties: properties } = replica;
-    if (!replica.isConverted) {
-      if (!replica.doubt) await sender.send(() => (replica.doubt ? undefined : this.#converted()));
-    } else if (properties) await writer.commit({ kind: "declare", version, properties });
-    else if (peers.isMajorityUpgraded)
-      await sender.send(() => this.#migrated(), peers.migrationPauseMs);
-    // Until a majority runs the new code, the migration is only tried out.
-    else if (readiness.needsTrialMigration && (await this.#migrated()))
-      readiness.trialMigrationPassed();
+    const { phase } = readiness;
+    if (phase === "initializing") return this.#sendFirst(this.#initial());
+    if (phase === "awaiting-backup") return this.#restoreFirst();
+    if (clock.now() < this.#nextAttemptMs) return;
+    const { version } = replica;
+    switch (phase) {
+      case "converting":
+        if (!replica.doubt)
+          await sender.send(() => (replica.doubt ? undefined : this.#converted()));
+        break;
+      case "awaiting-rollout":
+        // Until a majority runs the new code, the migration is only tried out.
+        if (readiness.migration === "untried" && (await this.#migrated()))
+          readiness.recordMigration("passed");
+        break;
+      case "awaiting-migration":
+        if (peers.isMajorityUpgraded)
+          await sender.send(() => this.#migrated(), peers.migrationPauseMs);
+        break;
+      case "declaring":
+        await writer.commit({ kind: "declare", version, properties: replica.newProperties! });
+        break;
+      default:
+        return;
+    }
     if (replica.version === version) this.#nextAttemptMs = clock.now() + RETRY_MS;
   }
 
@@ -97,7 +108,7 @@ export class StateSync {
   async restore(backup: VersionedState, deadlineMs: number): Promise<void> {
     const { readiness, sender, clock } = this.#parts;
     const replica = this.#replica;
-    const isAwaited = (): boolean => readiness.isCaughtUp && readiness.awaitsBackup;
+    const isAwaited = (): boolean => readiness.phase === "awaiting-backup";
     while (clock.now() < deadlineMs && (isAwaited() || (await readiness.wait(deadlineMs)))) {
       this.requireUnused();
       const outcome = await sender.send(() =>
@@ -134,10 +145,10 @@ export class StateSync {
     throw this.#unknown("the initial state may or may not be installed");
   }
 
-  async #installFirstState(): Promise<void> {
+  /** A node without `restoreFrom` leaves this to the members that have it. */
+  async #restoreFirst(): Promise<void> {
     const { firstRestore, peers, log } = this.#parts;
-    if (!firstRestore) return peers.anyAwaitsBackup ? undefined : this.#sendFirst(this.#initial());
-    const backup = await firstRestore.attempt(log.status().nodeId, peers);
+    const backup = await firstRestore?.attempt(log.status().nodeId, peers);
     if (backup) await this.#sendFirst(this.#restored(backup));
   }
 
@@ -199,7 +210,7 @@ export class StateSync {
       return { ...migrated, keepsState: !program.migrate, keepsTimers };
     } catch (error) {
       emitFailure("QUORATE_MIGRATION_FAILED", (error as ReplicationError).message, { err: error });
-      readiness.migrationFailed(error as ReplicationError);
+      readiness.recordMigration(error as ReplicationError);
       return undefined;
     }
   }

@@ -1,0 +1,170 @@
+/**
+ * Creates the parts of a node, in two steps, so that each part receives only parts that exist. The
+ * member needs the replica to start, and all parts that use the log need the member.
+ */
+import { type Clock, type FileSystem, type Random, systemRandom } from "@quorate/runtime";
+import { randomName } from "../../core/random-id.ts";
+import type { RunningMember } from "../../member/member.ts";
+import { type BackupOptions, BackupSchedule } from "../backups/backup-schedule.ts";
+import { type BackupStore, openStore } from "../backups/backup-store.ts";
+import { FirstRestore } from "../backups/first-restore.ts";
+import { BatchRouter } from "../calls/batch-router.ts";
+import { CallQueue } from "../calls/call-queue.ts";
+import { TimerFiring } from "../calls/fire-timers.ts";
+import type { Program } from "../definition/definition.ts";
+import type { ActionHistory } from "../history/action-history.ts";
+import { History } from "../history/history.ts";
+import { CLIENT_PREFIX } from "../protocol/client-protocol.ts";
+import { type BackupProfile, Peers } from "../readiness/peers.ts";
+import { Readiness } from "../readiness/readiness.ts";
+import { Reads } from "../readiness/reads.ts";
+import { Replica } from "../replica/replica.ts";
+import { EntryWriter } from "../rounds/entry-writer.ts";
+import { Runner } from "../rounds/runner.ts";
+import { ClientResults } from "../server/client-results.ts";
+import { type ClientLimits, ClientServer } from "../server/client-server.ts";
+import { TopicFeed } from "../topics/topic-feed.ts";
+import { TopicHub } from "../topics/topic-hub.ts";
+import { StateSender } from "../transfer/state-sender.ts";
+import { StateSync } from "../transfer/state-sync.ts";
+import { ActionListeners, ChangeListeners } from "./listeners.ts";
+import { localSource } from "./local-source.ts";
+import { Upkeep } from "./upkeep.ts";
+
+export interface Settings {
+  readonly program: Program;
+  readonly timeoutMs: number;
+  readonly maxCommandBytes: number;
+  /** Undefined if the node serves no clients. */
+  readonly clientLimits: ClientLimits | undefined;
+  readonly readLocalBeforeReady: boolean;
+  readonly snapshotAfterIdleMs: number | undefined;
+  readonly directory: string;
+  readonly backups: BackupOptions | undefined;
+  readonly restoreFrom: string | undefined;
+  readonly clock: Clock;
+  readonly isClockShared: boolean;
+  readonly random: Random;
+  readonly fileSystem: FileSystem;
+}
+
+/** The parts that exist before the member starts, and so see every entry that it replays. */
+export interface EarlyParts {
+  /** The ID in this node's own batches. */
+  readonly caller: string;
+  readonly replica: Replica;
+  readonly history: ActionHistory;
+  /** Undefined if the definition has no events. */
+  readonly hub: TopicHub | undefined;
+  readonly results: ClientResults;
+  /** Undefined without `backups`. */
+  readonly store: BackupStore | undefined;
+  /** Undefined without `restoreFrom`. */
+  readonly firstRestore: FirstRestore | undefined;
+  /** Aborts when the node begins to stop, and ends the work of `backups` and `restoreFrom`. */
+  readonly stopBackups: AbortController;
+}
+
+export interface NodeParts extends EarlyParts {
+  readonly member: RunningMember<Replica>;
+  readonly peers: Peers;
+  readonly readiness: Readiness;
+  readonly reads: Reads;
+  readonly runner: Runner;
+  readonly router: BatchRouter;
+  readonly calls: CallQueue;
+  readonly firing: TimerFiring;
+  readonly sender: StateSender;
+  readonly sync: StateSync;
+  readonly upkeep: Upkeep;
+  readonly actionListeners: ActionListeners;
+  readonly changeListeners: ChangeListeners;
+  readonly topics: TopicFeed | undefined;
+  readonly server: ClientServer | undefined;
+  readonly backups: BackupSchedule | undefined;
+}
+
+/** Does no I/O. @throws {ReplicationError} `invalid-option`. */
+export function createEarlyParts(settings: Settings): EarlyParts {
+  const { program, clock, random, clientLimits, backups, restoreFrom } = settings;
+  const caller = randomName(random);
+  const replica = new Replica(program, caller);
+  const history: ActionHistory = new History();
+  const hub = program.hasEvents ? new TopicHub({ clock, index: () => replica.index }) : undefined;
+  const results = new ClientResults();
+  replica.observe({
+    wantsActions: () => clientLimits !== undefined,
+    ran: (round) => history.add(round),
+    emitted: (events) => hub?.emitted(events),
+    missedEvents: () => hub?.missedEvents(),
+    replaced() {
+      history.reset(replica.index);
+      hub?.missedEvents();
+    },
+    // The retry of a client's batch may reach any node.
+    applied(batch) {
+      if (clientLimits && batch.caller.startsWith(CLIENT_PREFIX))
+        results.set(batch.caller, batch.sequence, batch.results!);
+    },
+  });
+  const stopBackups = new AbortController();
+  const storeParts = { ...settings, signal: stopBackups.signal };
+  const firstRestore =
+    restoreFrom === undefined ? undefined : new FirstRestore(restoreFrom, storeParts);
+  const store = backups && openStore(backups.to, storeParts);
+  return { caller, replica, history, hub, results, store, firstRestore, stopBackups };
+}
+
+export function createNodeParts(
+  settings: Settings,
+  early: EarlyParts,
+  member: RunningMember<Replica>,
+): NodeParts {
+  const { program, maxCommandBytes, clientLimits: limits, clock, random } = settings;
+  const { hub, store, firstRestore, stopBackups } = early;
+  const base = { ...settings, ...early, log: member.log, transport: member.memberTransport };
+  const backupProfile = (): BackupProfile => ({
+    writes: store !== undefined,
+    restores: firstRestore !== undefined,
+    newest: firstRestore?.newest,
+  });
+  const peers = new Peers({ ...base, backupProfile });
+  const readiness = new Readiness({ ...base, peers, explainMember: () => member.explain() });
+  const shared = { ...base, peers, readiness };
+
+  const reads = new Reads(shared);
+  const writer = new EntryWriter(shared);
+  const runner = new Runner({ ...shared, writer, isUnpredictable: random === systemRandom });
+  const router = new BatchRouter({ ...shared, runner });
+  const sizeLimit = { bytes: maxCommandBytes, name: "log.maxCommandBytes" };
+  const calls = new CallQueue({ ...shared, router, sizeLimit, version: program.version });
+  const firing = new TimerFiring({ ...shared, calls });
+  const sender = new StateSender(shared);
+  const sync = new StateSync({ ...shared, sender, writer });
+
+  const onStopped = (): void => topics?.fail(readiness.unavailable("the node has stopped"));
+  const topics: TopicFeed | undefined =
+    hub && new TopicFeed(localSource({ ...shared, hub, reads, onStopped }), clock);
+  const catchUp = (timeoutMs: number): Promise<void> => reads.latest(() => {}, { timeoutMs });
+  const { transport } = member;
+  const { signal } = stopBackups;
+  return {
+    ...early,
+    member,
+    peers,
+    readiness,
+    reads,
+    runner,
+    router,
+    calls,
+    firing,
+    sender,
+    sync,
+    upkeep: new Upkeep({ ...shared, sync, runner, timers: firing }),
+    actionListeners: new ActionListeners(shared),
+    changeListeners: new ChangeListeners(shared),
+    topics,
+    server: limits && new ClientServer({ ...shared, transport, limits, router, catchUp }),
+    backups: store && new BackupSchedule(settings.backups!, { ...shared, reads, store, signal }),
+  };
+}
