@@ -14,9 +14,9 @@ export class HashedTransaction extends Transaction {
   /** The hash of the keys by which the action first reached each object but the root. */
   readonly #paths = new Map<Draft, number>();
 
-  override expose(value: unknown, parent: Draft, key: unknown, origin?: number): unknown {
+  override wrap(value: unknown, parent: Draft, key: unknown, origin?: number): unknown {
     const count = this.drafts.length;
-    const view = super.expose(value, parent, key, origin);
+    const view = super.wrap(value, parent, key, origin);
     if (this.drafts.length > count) {
       const step = parent instanceof ArrayDraft ? String(key) : key;
       this.#paths.set(this.drafts[count]!, mix(this.#paths.get(parent) ?? 0, step));

@@ -16,8 +16,8 @@ export interface Contents {
   set(key: unknown, value: unknown): void;
   delete(key: unknown): boolean;
   iterate(part: Part): IterableIterator<unknown>;
-  /** Returns a native collection with the current keys. It must not be changed. */
-  native(): Collection;
+  /** Returns an ordinary Map or Set with the changes made so far. It must not be changed. */
+  withChanges(): Collection;
 }
 
 /**
@@ -100,7 +100,7 @@ function defineView(Native: MapConstructor | SetConstructor): (contents: Content
     }
 
     [inspect.custom](): Collection {
-      return this.#contents.native();
+      return this.#contents.withChanges();
     }
 
     // A view has exactly the methods that the native class has in this version of Node.js.
@@ -118,7 +118,7 @@ function defineView(Native: MapConstructor | SetConstructor): (contents: Content
         // Set operations such as `union` change nothing, and return only scalars.
         const value = function (this: View, ...args: unknown[]): unknown {
           if (isMap) throw unsupported(`Map.prototype.${name}`);
-          return Reflect.apply(method, this.#contents.native(), args);
+          return Reflect.apply(method, this.#contents.withChanges(), args);
         };
         Object.defineProperty(prototype, name, { value });
       }

@@ -5,7 +5,7 @@ import { emptyObjectLike, isObject, setProperty } from "./value-kind.ts";
 /** The query, as a lazy copy uses it. */
 interface Scope {
   requireOpen(): void;
-  expose(value: unknown): unknown;
+  wrap(value: unknown): unknown;
   copyEntry(value: unknown): unknown;
 }
 
@@ -115,7 +115,7 @@ export class LazyCopy extends GuardedHandler<object> {
     const value = (this.#current as Record<PropertyKey, unknown>)[key];
     if (this.#current !== this.#base || !isObject(value)) return value;
     // Byte arrays do not count, because copying the others could cost far more than the lookups.
-    if (ArrayBuffer.isView(value) || this.#lookupsLeft-- > 0) return this.#scope.expose(value);
+    if (ArrayBuffer.isView(value) || this.#lookupsLeft-- > 0) return this.#scope.wrap(value);
     return Reflect.get(this.fill(), key);
   }
 }

@@ -1,5 +1,5 @@
 import { CollectionDraft } from "./collection-draft.ts";
-import { type Draft, type DraftScope, type Scan, usedAfterReturn } from "./draft.ts";
+import { type Draft, type DraftScope, type WrapNext, usedAfterReturn } from "./draft.ts";
 import { LazyCopy } from "./lazy-copy.ts";
 import { hasFewKeys, MAX_SMALL_ENTRIES, possiblyShared } from "./object-facts.ts";
 import { ValueCopier } from "./value-copier.ts";
@@ -51,7 +51,7 @@ export class QueryScope implements DraftScope {
     if (!this.#isOpen) throw usedAfterReturn();
   }
 
-  expose(value: unknown, parent?: Draft): unknown {
+  wrap(value: unknown, parent?: Draft): unknown {
     if (!isObject(value)) return value;
     const scanned = parent && this.#scanned.get(parent);
     if (scanned) {
@@ -62,7 +62,7 @@ export class QueryScope implements DraftScope {
     return this.#index.get(value) ?? this.#createView(value);
   }
 
-  scan(parent: Draft): Scan {
+  wrapInOrder(parent: Draft): WrapNext {
     const { values, copies } = this.#scanned.getOrInsert(parent, {
       values: [],
       copies: [],
@@ -79,12 +79,12 @@ export class QueryScope implements DraftScope {
   }
 
   unwrap(value: unknown): unknown {
-    // An object that the query wrote is not part of the state, so `expose` returns it as it is.
+    // An object that the query wrote is not part of the state, so `wrap` returns it as it is.
     if (isObject(value)) this.#index.set(value, value);
     return value;
   }
 
-  /** Same as `expose`, but the container must retain the result instead of calling again. */
+  /** Same as `wrap`, but the container must retain the result instead of calling again. */
   copyEntry(value: unknown): unknown {
     this.#copiesLeft = MAX_COPIES_PER_ENTRY;
     return this.#copy(value);

@@ -56,7 +56,7 @@ export function runAction(
 export function runQuery<Result>(state: object, query: (view: object) => Result): Result {
   const scope = new QueryScope();
   try {
-    return scope.detach(requireSynchronous(query(scope.expose(state) as object), "a query"));
+    return scope.detach(requireSynchronous(query(scope.wrap(state) as object), "a query"));
   } catch (error) {
     throw detachThrown(scope, error);
   } finally {
