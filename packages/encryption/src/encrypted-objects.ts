@@ -1,5 +1,5 @@
 /** An encrypted object is a key slot, data frames, and a size frame that marks the end. */
-import { FileSystemError } from "@quorate/runtime";
+import { FileSystemError, type ObjectStore } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options/internal";
 import {
   generateKey,
@@ -22,15 +22,6 @@ import { KEY_SERVICE, type KeyService } from "./key-service.ts";
 import { decodeSlot, encodeSlot, isSlot, type KeySlot, SLOT_BYTES } from "./key-slots.ts";
 import { validate, validateFor } from "./validate.ts";
 
-/** A store of named objects, such as `directoryObjects` or `s3Objects` from `@quorate/kv/archive`. */
-export interface ObjectStore<Listed> {
-  list(): Promise<readonly Listed[]>;
-  /** Creates or replaces an object atomically. If `chunks` throws, the object is unchanged. */
-  put(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void>;
-  get(name: string): AsyncIterable<Uint8Array>;
-  remove(name: string): Promise<void>;
-}
-
 /** The store that `encryptedObjects` returns. */
 export interface EncryptedObjects<Listed> extends ObjectStore<Listed> {
   /**
@@ -46,8 +37,9 @@ export interface EncryptedObjects<Listed> extends ObjectStore<Listed> {
 const RULES = { keys: KEY_SERVICE, allowPlain: is.boolean };
 
 /**
- * Wraps a store so that objects are encrypted before they leave the process, each with its own
- * data key. Names and sizes stay visible.
+ * Wraps a store, such as `directoryObjects` or `s3Objects` from `@quorate/kv/archive`, so that
+ * objects are encrypted before they leave the process, each with its own data key. Names and sizes
+ * stay visible.
  *
  * `get` throws a `FileSystemError`: `damaged` if the object is corrupt or truncated, and `io-error`
  * if its key is unavailable or it is not encrypted.
@@ -66,20 +58,16 @@ export function encryptedObjects<Listed>(
       await objects.put(name, encrypt(name, chunks, await generateKey(keys, name)));
     },
     async rotate(name) {
-      const reader = new ChunkReader(objects.get(name));
-      try {
-        const head = await reader.take(SLOT_BYTES);
-        if (!isSlot(head)) return false;
-        const slot = requireSlot(name, head);
-        const key = await generateKey(keys, name);
-        if (key.keyId === slot.keyId) return false;
-        await verifyKey(keys, name, key);
-        // The object is safe to replace: `put` completes only if all of it was authenticated.
-        await objects.put(name, encrypt(name, decryptFrames(name, reader, keys, slot), key));
-        return true;
-      } finally {
-        await reader.close();
-      }
+      await using reader = new ChunkReader(objects.get(name));
+      const head = await reader.take(SLOT_BYTES);
+      if (!isSlot(head)) return false;
+      const slot = requireSlot(name, head);
+      const key = await generateKey(keys, name);
+      if (key.keyId === slot.keyId) return false;
+      await verifyKey(keys, name, key);
+      // The object is safe to replace: `put` completes only if all of it was authenticated.
+      await objects.put(name, encrypt(name, decryptFrames(name, reader, keys, slot), key));
+      return true;
     },
   };
 }
@@ -117,19 +105,15 @@ async function* decrypt(
   keys: KeyService,
   allowPlain: boolean,
 ): AsyncGenerator<Uint8Array> {
-  const reader = new ChunkReader(chunks);
-  try {
-    const head = await reader.take(SLOT_BYTES);
-    if (isSlot(head)) return yield* decryptFrames(name, reader, keys, requireSlot(name, head));
-    if (!allowPlain) {
-      const message = `${name} is not encrypted; set allowPlain to read it`;
-      throw new FileSystemError("io-error", name, message);
-    }
-    yield head;
-    yield* reader.rest();
-  } finally {
-    await reader.close();
+  await using reader = new ChunkReader(chunks);
+  const head = await reader.take(SLOT_BYTES);
+  if (isSlot(head)) return yield* decryptFrames(name, reader, keys, requireSlot(name, head));
+  if (!allowPlain) {
+    const message = `${name} is not encrypted; set allowPlain to read it`;
+    throw new FileSystemError("io-error", name, message);
   }
+  yield head;
+  yield* reader.rest();
 }
 
 function requireSlot(name: string, head: Buffer): KeySlot {
@@ -187,7 +171,7 @@ class ChunkReader {
     while (await this.#nextChunk());
   }
 
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await this.#chunks.return?.();
   }
 

@@ -4,12 +4,13 @@
  *
  * @packageDocumentation
  */
+export type { ObjectStore } from "@quorate/runtime";
 export {
   EncryptedFileSystem,
   type EncryptionOptions,
   isEncrypted,
 } from "./encrypted-file-system.ts";
-export { type EncryptedObjects, encryptedObjects, type ObjectStore } from "./encrypted-objects.ts";
+export { type EncryptedObjects, encryptedObjects } from "./encrypted-objects.ts";
 export { createKey, KeyDirectory } from "./key-directory.ts";
 export { type KeyService, rsaKeys, secretKey, type WrappedKey } from "./key-service.ts";
 export type { EncryptionMetrics } from "./metrics.ts";

@@ -20,6 +20,7 @@ export type { Clock, Timer } from "./clock.ts";
 export { makeDurableDirectory } from "./durable-directory.ts";
 export type { LogFields, Logger } from "./emit-warning.ts";
 export { setLogger } from "./logger.ts";
+export type { ObjectStore, StoredObject } from "./objects/object-store.ts";
 export { type Abortable, pause } from "./pause.ts";
 export { systemClock } from "./system-clock.ts";
 export { integerBetween, pick, type Random, shuffled } from "./random.ts";

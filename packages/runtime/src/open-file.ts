@@ -10,15 +10,24 @@ export async function openFile(
   options?: OpenOptions,
 ): Promise<File & AsyncDisposable> {
   const file = await fileSystem.open(path, options);
-  return Object.assign(file, { [Symbol.asyncDispose]: () => file.close() });
+  return {
+    read: (into, position) => file.read(into, position),
+    write: (bytes, position) => file.write(bytes, position),
+    writeDurably: (bytes, position) => file.writeDurably(bytes, position),
+    sync: () => file.sync(),
+    truncate: (size) => file.truncate(size),
+    size: () => file.size(),
+    close: () => file.close(),
+    [Symbol.asyncDispose]: () => file.close(),
+  };
 }
 
-/** Reads a whole file. Rejects with `not-found` if it does not exist. */
+/** Reads a whole file, without needing write access. Rejects with `not-found` if it does not exist. */
 export async function readFile(
   fileSystem: Pick<FileSystem, "open">,
   path: string,
 ): Promise<Uint8Array> {
-  await using file = await openFile(fileSystem, path);
+  await using file = await openFile(fileSystem, path, { readOnly: true });
   const bytes = new Uint8Array(await file.size());
   return bytes.subarray(0, await file.read(bytes, 0));
 }

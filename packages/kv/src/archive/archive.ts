@@ -1,4 +1,11 @@
-import { type Clock, pause, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import {
+  type Clock,
+  type ObjectStore,
+  pause,
+  type Random,
+  systemClock,
+  systemRandom,
+} from "@quorate/runtime";
 import { is } from "@quorate/runtime/options/internal";
 import { SKIPPED_REVISIONS } from "../client/import-parts.ts";
 import { KvError, validate } from "../kv-error.ts";
@@ -28,7 +35,6 @@ import {
 import { type ArchivedPart, partsIn } from "./archived-part.ts";
 import type { PartFault } from "./check-part.ts";
 import { locateBackup, type LocatedBackup, type PointInTime } from "./locate-backup.ts";
-import type { ObjectStore } from "./object-store.ts";
 import { PartStorage } from "./part-storage.ts";
 import { readChain, type RestoreReport } from "./read-chain.ts";
 import { prunable, type Retention } from "./retention.ts";

@@ -1,5 +1,5 @@
+import type { StoredObject } from "@quorate/runtime";
 import { KvError } from "../kv-error.ts";
-import type { StoredObject } from "./object-store.ts";
 
 /** One state of a store in an archive. */
 export interface Position {

@@ -1,9 +1,8 @@
-import { FileSystemError } from "@quorate/runtime";
+import { FileSystemError, type ObjectStore } from "@quorate/runtime";
 import { PartReader } from "../backup/part-reader.ts";
 import { readEntry } from "../codec/decode-result.ts";
 import { KvError, type KvErrorCode } from "../kv-error.ts";
 import type { ArchivedPart } from "./archived-part.ts";
-import type { ObjectStore } from "./object-store.ts";
 
 /** A problem with one part of an archive. */
 export interface PartFault {

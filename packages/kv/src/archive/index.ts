@@ -20,6 +20,7 @@
  *
  * @packageDocumentation
  */
+export type { ObjectStore, StoredObject } from "@quorate/runtime";
 export {
   Archive,
   type ArchiveDependencies,
@@ -41,7 +42,6 @@ export type { ArchivedPart, Position } from "./archived-part.ts";
 export type { PartFault } from "./check-part.ts";
 export { directoryObjects } from "./directory-objects.ts";
 export type { LocatedBackup, PointInTime } from "./locate-backup.ts";
-export type { ObjectStore, StoredObject } from "./object-store.ts";
 export { type LocationOptions, objectsAt } from "./objects-at.ts";
 export type { RestoreReport } from "./read-chain.ts";
 export type { Retention } from "./retention.ts";

@@ -1,9 +1,9 @@
+import type { ObjectStore } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
 import { KvError } from "../kv-error.ts";
 import { type ArchivedPart, isFull, type Position } from "./archived-part.ts";
 import { Chains } from "./chains.ts";
 import { firstRevisionOf } from "./check-part.ts";
-import type { ObjectStore } from "./object-store.ts";
 
 /** Selects the state to restore. The default is the newest. */
 export interface PointInTime {

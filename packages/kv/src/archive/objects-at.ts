@@ -1,9 +1,10 @@
+import type { ObjectStore } from "@quorate/runtime";
+import { bucketObjects } from "@quorate/runtime/objects/internal";
 import { is, type OptionRules, secret } from "@quorate/runtime/options/internal";
 import { bucketIn, parseLocation } from "@quorate/runtime/s3/internal";
 import { KvError, validate } from "../kv-error.ts";
-import { bucketObjects, loadSdk } from "./bucket-objects.ts";
 import { directoryObjects } from "./directory-objects.ts";
-import type { ObjectStore } from "./object-store.ts";
+import { loadSdk } from "./s3-objects.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -49,5 +50,5 @@ export function objectsAt(location: string, options?: LocationOptions): ObjectSt
   });
   if (!parsed) return directoryObjects(location);
   const { bucket, prefix } = parsed;
-  return bucketObjects(() => bucketIn(env, bucket, loadSdk), { prefix, signal });
+  return bucketObjects(() => bucketIn(env, bucket, loadSdk), { prefix, signal }, KvError);
 }

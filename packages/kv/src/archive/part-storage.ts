@@ -1,3 +1,4 @@
+import type { ObjectStore } from "@quorate/runtime";
 import { type BackupPart, discard, exportBackup } from "../backup/export-backup.ts";
 import { importBackup } from "../backup/import-backup.ts";
 import { hashOfKeys } from "../backup/live-hash.ts";
@@ -6,7 +7,6 @@ import { KvError } from "../kv-error.ts";
 import type { Store } from "../store/store.ts";
 import { type ArchivedPart, nameOf, type PartMetadata, partsIn } from "./archived-part.ts";
 import { Chains } from "./chains.ts";
-import type { ObjectStore } from "./object-store.ts";
 import { readChain } from "./read-chain.ts";
 
 /** Lists, stores and merges the parts of one store in an object store. */

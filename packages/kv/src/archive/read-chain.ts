@@ -1,10 +1,10 @@
+import type { ObjectStore } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
 import { KvError } from "../kv-error.ts";
 import { type ArchivedPart, isFull, LEGACY_HISTORY } from "./archived-part.ts";
 import { Chains, endOf } from "./chains.ts";
 import { asFault, checkPart, type PartFault, firstRevisionOf } from "./check-part.ts";
 import type { LocatedBackup } from "./locate-backup.ts";
-import type { ObjectStore } from "./object-store.ts";
 
 /** The result of `Archive.restoreWithReport`. */
 export interface RestoreReport<R> extends LocatedBackup {

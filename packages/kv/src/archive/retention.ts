@@ -1,10 +1,10 @@
+import type { ObjectStore } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { KvError } from "../kv-error.ts";
 import { type ArchivedPart, isFull, type Position } from "./archived-part.ts";
 import { Chains, endOf } from "./chains.ts";
 import { checkPart, firstRevisionOf, isEncrypted } from "./check-part.ts";
-import type { ObjectStore } from "./object-store.ts";
 
 const DAY_MS = 86_400_000;
 

@@ -1,17 +1,17 @@
-import type { Clock, Random } from "@quorate/runtime";
+import type { Clock, ObjectStore, Random } from "@quorate/runtime";
+import { bucketObjects } from "@quorate/runtime/objects/internal";
 import { is, type OptionRules, required, secret } from "@quorate/runtime/options/internal";
 import {
   type BucketOptions,
   isPathStyle,
+  type LoadSdk,
   OPTION_ADVICE,
   S3_ADDRESSING,
   S3_BUCKET,
   S3_ENDPOINT,
 } from "@quorate/runtime/s3/internal";
 import { ENVIRONMENT_RULES } from "../environment-rules.ts";
-import { validate } from "../kv-error.ts";
-import { bucketObjects, loadSdk } from "./bucket-objects.ts";
-import type { ObjectStore } from "./object-store.ts";
+import { KvError, validate } from "../kv-error.ts";
 
 /** The credentials that sign requests. */
 export interface S3Credentials {
@@ -114,5 +114,14 @@ export function s3Objects(options: S3Options, dependencies: S3Dependencies = {})
     advice: OPTION_ADVICE,
     loadSdk,
   });
-  return bucketObjects(configure, checked, injected);
+  return bucketObjects(configure, { ...checked, ...injected }, KvError);
 }
+
+export const loadSdk: LoadSdk = async () => {
+  // Bundlers accept a missing optional dependency only inside `try`.
+  try {
+    return await import("@aws-sdk/client-s3");
+  } catch (cause) {
+    throw new Error("cannot load @aws-sdk/client-s3", { cause });
+  }
+};

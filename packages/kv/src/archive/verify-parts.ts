@@ -1,8 +1,8 @@
+import type { ObjectStore } from "@quorate/runtime";
 import { KvError } from "../kv-error.ts";
 import { type ArchivedPart, isFull, type Position } from "./archived-part.ts";
 import { Chains, endOf, startOf } from "./chains.ts";
 import { checkPart, type PartFault, firstRevisionOf } from "./check-part.ts";
-import type { ObjectStore } from "./object-store.ts";
 
 /** A position that `Archive.verify` was given and that cannot be restored. */
 export interface PositionFault {

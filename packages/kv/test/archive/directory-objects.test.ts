@@ -51,7 +51,7 @@ describe("a directory", () => {
     using open = vi.spyOn(systemFileSystem, "open");
     expect(await objects.list()).toEqual([{ name: "a", bytes: 3 }]);
     for await (const chunk of objects.get("a")) expect(Buffer.from(chunk).toString()).toBe("abc");
-    expect(open).not.toHaveBeenCalled();
+    expect(open.mock.calls).toEqual([[join(root, "a"), { readOnly: true }]]);
   });
 
   it("rejects names that would leave the directory or would never be listed", async () => {

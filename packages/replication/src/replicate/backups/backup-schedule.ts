@@ -1,5 +1,6 @@
 import { type Clock, type FileSystem, pause } from "@quorate/runtime";
 import { emitFailure } from "@quorate/runtime/internal";
+import { UNFINISHED } from "@quorate/runtime/objects/internal";
 import { is, messageOf, required, type Rule } from "@quorate/runtime/options/internal";
 import type { ReplicatedLog } from "../../replicated-log.ts";
 import type { Peers } from "../readiness/peers.ts";
@@ -8,7 +9,7 @@ import type { Reads } from "../readiness/reads.ts";
 import type { FrozenReplica, Replica } from "../replica/replica.ts";
 import { verifyBackup, writeBackup } from "./backup-file.ts";
 import { type BackupName, digest, formatName, parseNames } from "./backup-names.ts";
-import { type BackupStore, UNFINISHED } from "./backup-store.ts";
+import type { BackupStore } from "./backup-store.ts";
 
 /** Where and how often a cluster writes backups. */
 export interface BackupOptions {

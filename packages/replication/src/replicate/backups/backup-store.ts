@@ -3,27 +3,21 @@ import { join } from "node:path";
 import {
   type Clock,
   type FileSystem,
-  FileSystemError,
   makeDurableDirectory,
+  type ObjectStore,
   type Random,
 } from "@quorate/runtime";
+import { ifExists } from "@quorate/runtime/internal";
+import { bucketObjects, UNFINISHED } from "@quorate/runtime/objects/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import {
   bucketIn,
-  download,
-  ifNotFound,
-  keyOf,
-  listObjects,
+  type BucketOptions,
   type LoadSdk,
   parseLocation,
-  S3Bucket,
-  upload,
 } from "@quorate/runtime/s3/internal";
 import { ReplicationError } from "../../replication-error.ts";
 import { removeIfPresent, StagedFile } from "./staged-file.ts";
-
-/** The suffix of a file that is still being written, or that a crash has left. */
-export const UNFINISHED = ".unfinished";
 
 export interface BackupStore {
   list(): Promise<string[]>;
@@ -49,9 +43,8 @@ export function openStore(location: string, parts: StoreParts): BackupStore {
   const parsed = parseLocation(location, reject);
   if (!parsed) return directoryStore(parts.fileSystem, location);
   try {
-    const options = bucketIn(process.env, parsed.bucket, loadSdk);
-    const bucket = new S3Bucket(options, parts.clock, parts.random).until(parts.signal);
-    return bucketStore(bucket, parsed.prefix, parts);
+    const configure = (): BucketOptions => bucketIn(process.env, parsed.bucket, loadSdk);
+    return stagedStore(bucketObjects(configure, { ...parts, prefix: parsed.prefix }), parts);
   } catch (error) {
     return reject(`cannot use the location of the backups: ${messageOf(error)}`);
   }
@@ -76,13 +69,10 @@ function reject(message: string): never {
   throw new ReplicationError("invalid-option", message);
 }
 
+/** Writes and verifies each backup in place, so that the node's directory needs no room for a copy. */
 function directoryStore(fileSystem: FileSystem, directory: string): BackupStore {
   return {
-    list: () =>
-      fileSystem.list(directory).catch((error: unknown) => {
-        if (error instanceof FileSystemError && error.code === "not-found") return [];
-        throw error;
-      }),
+    list: async () => (await ifExists(fileSystem.list(directory))) ?? [],
     async put(name, create) {
       const path = join(directory, name);
       await makeDurableDirectory(fileSystem, directory);
@@ -100,26 +90,16 @@ function directoryStore(fileSystem: FileSystem, directory: string): BackupStore 
   };
 }
 
-function bucketStore(
-  bucket: S3Bucket,
-  prefix: string,
-  { fileSystem, directory }: StoreParts,
-): BackupStore {
+/** Passes each backup through a file in the node's directory. */
+function stagedStore(objects: ObjectStore, { fileSystem, directory }: StoreParts): BackupStore {
   return {
-    list: async () =>
-      (await listObjects(bucket, prefix)).map(({ key }) => key.slice(prefix.length)),
+    list: async () => (await objects.list()).map(({ name }) => name),
     put: (name, create) =>
       new StagedFile(fileSystem, directory, "upload").send(create, (chunks) =>
-        upload(bucket, keyOf(prefix, name), chunks),
+        objects.put(name, chunks),
       ),
     get: (name, read) =>
-      new StagedFile(fileSystem, directory, "download").receive(
-        name,
-        download(bucket, keyOf(prefix, name)),
-        read,
-      ),
-    async remove(name) {
-      await bucket.send("deleteObject", { Key: keyOf(prefix, name) }).catch(ifNotFound);
-    },
+      new StagedFile(fileSystem, directory, "download").receive(name, objects.get(name), read),
+    remove: (name) => objects.remove(name),
   };
 }
