@@ -97,8 +97,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "encrypt() removes the source instead of the leftover draft",
       file: `${SRC}/encrypted-file-system.ts`,
-      original: "await this.#disk.remove(draft)",
-      planted: "await this.#disk.remove(path)",
+      original: "this.#disk.remove(draft)",
+      planted: "this.#disk.remove(path)",
     },
   ],
 };

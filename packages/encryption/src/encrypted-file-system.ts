@@ -8,7 +8,7 @@ import {
   type OpenOptions,
   systemFileSystem,
 } from "@quorate/runtime";
-import { fileSystemError, usesSystemPaths } from "@quorate/runtime/internal";
+import { fileSystemError, ifExists, openFile, usesSystemPaths } from "@quorate/runtime/internal";
 import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
 import { ClosedFiles } from "./closed-files.ts";
 import {
@@ -227,7 +227,7 @@ export class EncryptedFileSystem implements FileSystem {
         // A `FileSystem` can identify a directory only by listing it.
         const names = await this.#disk.list(path).catch(() => undefined);
         if (names) return names.flatMap((name) => (name === "lost+found" ? [] : `${path}/${name}`));
-        if (isNotFound(error)) missing.add(path);
+        if (error instanceof FileSystemError && error.code === "not-found") missing.add(path);
         else errors.set(path, error);
       }
       visited.add(path);
@@ -293,7 +293,7 @@ export class EncryptedFileSystem implements FileSystem {
     const draft = `${path}.encrypting`;
     const names = [...new Set([name, nameOf(path), nameOf(draft)])];
     return this.#changeNames(nameOf(path), names, async () => {
-      const plain = await this.#disk.open(path).catch(ignoreNotFound);
+      const plain = await ifExists(this.#disk.open(path));
       if (!plain) return false;
       try {
         if ((await FileHeader.read(plain, path)).isEncrypted) {
@@ -308,7 +308,7 @@ export class EncryptedFileSystem implements FileSystem {
         const ringKey = await generateKey(this.#keys, path);
         await verifyKey(this.#keys, path, ringKey);
         // A leftover draft is safe to remove: its source still exists, and is open here.
-        await this.#disk.remove(draft).catch(ignoreNotFound);
+        await ifExists(this.#disk.remove(draft));
         const encrypted = await this.#create(draft, ringKey);
         try {
           await copyDurably(plain, encrypted);
@@ -416,12 +416,8 @@ export async function isEncrypted(
   fileSystem: FileSystem = systemFileSystem,
 ): Promise<boolean> {
   validate.argument("fileSystem", fileSystem, FILE_SYSTEM);
-  const file = await fileSystem.open(path);
-  try {
-    return (await FileHeader.read(file, path)).isEncrypted;
-  } finally {
-    await file.close();
-  }
+  await using file = await openFile(fileSystem, path);
+  return (await FileHeader.read(file, path)).isEncrypted;
 }
 
 /** Maps different spellings of a path, such as `./a` and `a`, to one name. */
@@ -433,9 +429,10 @@ function nameOf(path: string): string {
 /** Returns the target of a symbolic link. Renaming a file over the link would not replace it. */
 async function followLink(path: string): Promise<string> {
   try {
-    return (await lstat(path)).isSymbolicLink() ? await realpath(path) : path;
+    const stats = await ifExists(lstat(path));
+    return (stats?.isSymbolicLink() && (await ifExists(realpath(path)))) || path;
   } catch (error) {
-    return ignoreNotFound(fileSystemError("open", path, error)) ?? path;
+    throw fileSystemError("open", path, error);
   }
 }
 
@@ -450,15 +447,6 @@ async function copyDurably(from: File, to: File): Promise<void> {
   }
   await to.truncate(size);
   await to.sync();
-}
-
-function isNotFound(error: unknown): boolean {
-  return error instanceof FileSystemError && error.code === "not-found";
-}
-
-function ignoreNotFound(error: unknown): undefined {
-  if (isNotFound(error)) return undefined;
-  throw error;
 }
 
 function summarize(errors: readonly unknown[]): unknown {

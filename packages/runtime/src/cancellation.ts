@@ -7,11 +7,7 @@ const sharedSignals = new WeakMap<AbortSignal, SharedSignal>();
 
 /** Wraps a caller's signal so that any number of concurrent waits add only one listener to it. */
 export function sharedSignal(signal: AbortSignal): Cancellation {
-  const existing = sharedSignals.get(signal);
-  if (existing) return existing;
-  const shared = new SharedSignal(signal);
-  sharedSignals.set(signal, shared);
-  return shared;
+  return sharedSignals.getOrInsertComputed(signal, () => new SharedSignal(signal));
 }
 
 /** Subscribes to the wrapped signal only while it has listeners of its own. */

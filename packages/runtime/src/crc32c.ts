@@ -1,5 +1,6 @@
 /**
- * A checksum that the formats of other systems require.
+ * A checksum that the formats of other systems require. Node.js has `zlib.crc32c`, but Bun and Deno
+ * do not.
  *
  * @packageDocumentation
  */

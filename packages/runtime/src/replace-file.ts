@@ -2,6 +2,7 @@ import { basename, dirname, join } from "node:path";
 import { makeDurableDirectory } from "./durable-directory.ts";
 import { FileSystemError } from "./file-system-error.ts";
 import type { File, FileSystem } from "./file-system.ts";
+import { ifExists } from "./open-file.ts";
 import type { Random } from "./random.ts";
 
 /** Text to store as UTF-8, consecutive chunks, or a function that writes to the open file. */
@@ -42,6 +43,7 @@ export async function replaceFile(
       await write(file, contents);
       await file.sync();
     } finally {
+      // With `await using`, a disk that fails both calls would give an error without a `code`.
       await file.close();
     }
     await fileSystem.rename(temporaryPath, path);
@@ -82,12 +84,9 @@ export async function createFile(
 }
 
 async function requireAbsent(fileSystem: FileSystem, path: string): Promise<void> {
-  try {
-    await (await fileSystem.open(path, { readOnly: true })).close();
-  } catch (error) {
-    if ((error as FileSystemError).code === "not-found") return;
-    throw error;
-  }
+  const file = await ifExists(fileSystem.open(path, { readOnly: true }));
+  if (!file) return;
+  await file.close();
   throw new FileSystemError("already-exists", path, `${path} already exists; choose a new name`);
 }
 

@@ -272,3 +272,25 @@ describe("a simulated disk", () => {
     expect(world.trace.counts()["misdirected write"]).toBe(1);
   });
 });
+
+describe("the simulated disk's slow operations and directories", () => {
+  it("an operation takes slowMs with the probability slowProbability", async () => {
+    const world = createSimulation({ seed: 7, disk: { slowProbability: 1, slowMs: 250 } });
+    const disk = await world.node("a", ({ fileSystem }) => fileSystem).start();
+    const startedMs = world.clock.now();
+    const finishedMs = await world.settled(disk.makeDirectory("/d").then(() => world.clock.now()));
+    expect(finishedMs - startedMs).toBeCloseTo(250);
+  });
+
+  it("syncDirectory covers a new file that was renamed in from another directory", async () => {
+    const { world, node } = await withDisk({ atPowerLoss: "vanish" });
+    node.crash();
+    const disk = await node.start();
+    await world.settled(disk.makeDirectory("/tmp"));
+    await world.settled(disk.open("/tmp/new", { create: "new" }));
+    await world.settled(disk.rename("/tmp/new", "/d/new"));
+    await world.settled(disk.syncDirectory("/d"));
+    node.crash();
+    expect(await world.settled((await node.start()).list("/d"))).toContain("new");
+  });
+});

@@ -243,3 +243,13 @@ describe("a partition", () => {
     }
   });
 });
+
+it("a reordered message is at most reorderWindowMs late", async () => {
+  const latencyMs = { min: 1, mean: 1, max: 1 };
+  const fixture = await pair({ latencyMs, reorderProbability: 1, reorderWindowMs: 5 });
+  const startedMs = fixture.world.clock.now();
+  await sendHundred(fixture);
+  const delays = fixture.received.map(({ number, atMs }) => atMs - startedMs - number - 1);
+  expect(Math.max(...delays)).toBeGreaterThan(4);
+  expect(Math.max(...delays)).toBeLessThanOrEqual(5);
+});

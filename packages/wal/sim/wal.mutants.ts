@@ -33,7 +33,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "the directory is not synced: a new segment's name may be lost",
-      file: `${SRC}/segment-file.ts`,
+      file: `${SRC}/log-writer.ts`,
       original: "{ temporaryPath }",
       planted: "{ temporaryPath, syncDirectory: false }",
     },

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import type { File, FileSystem } from "@quorate/runtime";
+import { openFile } from "@quorate/runtime/internal";
 import { BATCH_HEADER_BYTES } from "./batch-header.ts";
 import { readBatch } from "./batch-reader.ts";
 import { FileWindow } from "./file-window.ts";
@@ -28,12 +29,8 @@ export async function* readRun(
   from: number,
 ): AsyncGenerator<IndexedRecord[]> {
   const name = segmentName(run.segment);
-  const file = await fileSystem.open(join(directory, name));
-  try {
-    yield* readBatches(file, name, run, from);
-  } finally {
-    await file.close();
-  }
+  await using file = await openFile(fileSystem, join(directory, name));
+  yield* readBatches(file, name, run, from);
 }
 
 async function* readBatches(

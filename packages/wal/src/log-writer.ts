@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type File, integerBetween, type Random } from "@quorate/runtime";
+import { type File, type FileSystem, integerBetween, type Random } from "@quorate/runtime";
+import { replaceFile } from "@quorate/runtime/internal";
 import { Batch } from "./batch.ts";
 import { BATCH_HEADER_BYTES } from "./batch-header.ts";
 import { Chain } from "./chain.ts";
@@ -10,9 +11,8 @@ import type { LogLayout } from "./log-layout.ts";
 import type { Settings } from "./options.ts";
 import { placeOf } from "./place.ts";
 import type { RecoveredLog } from "./recovery.ts";
-import { createSegment } from "./segment-file.ts";
-import { SEGMENT_HEADER_BYTES } from "./segment-header.ts";
-import { segmentName } from "./segment-name.ts";
+import { encodeSegmentHeader, SEGMENT_HEADER_BYTES, type SegmentHeader } from "./segment-header.ts";
+import { segmentName, temporaryName } from "./segment-name.ts";
 
 const MAX_SEED = 2 ** 32 - 1;
 /** A batch up to this size allocates the disk blocks of the following ones. */
@@ -212,4 +212,27 @@ export class LogWriter {
 
 function newSeed(random: Random): number {
   return integerBetween(random, 0, MAX_SEED);
+}
+
+/**
+ * Creates and opens a segment of `bytes` bytes. The file is written under a temporary name, synced
+ * and renamed, so a file with a segment's name always has a complete header.
+ *
+ * The file is extended without writing zeros. Appends then do not change its size, which saves a
+ * metadata update in each sync.
+ */
+async function createSegment(
+  fileSystem: FileSystem,
+  directory: string,
+  header: SegmentHeader,
+  bytes: number,
+): Promise<File> {
+  const path = join(directory, segmentName(header.number));
+  const temporaryPath = join(directory, temporaryName(header.number));
+  const write = async (file: File): Promise<void> => {
+    await file.write(encodeSegmentHeader(header), 0);
+    await file.truncate(Math.max(bytes, SEGMENT_HEADER_BYTES));
+  };
+  await replaceFile(fileSystem, path, write, { temporaryPath });
+  return fileSystem.open(path);
 }

@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { File, FileSystem } from "@quorate/runtime";
+import { openFile } from "@quorate/runtime/internal";
 import { type CloseMarker, closeMarkerName, closeMarkersIn } from "./close-marker.ts";
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES, type SegmentHeader } from "./segment-header.ts";
 import { segmentName, segmentNumber, temporaryName, temporaryNumber } from "./segment-name.ts";
@@ -172,13 +173,9 @@ async function readSegmentHeader(
   directory: string,
   number: number,
 ): Promise<SegmentHeader> {
-  const file = await fileSystem.open(join(directory, segmentName(number)));
-  try {
-    const bytes = new Uint8Array(SEGMENT_HEADER_BYTES);
-    return decodeSegmentHeader(bytes.subarray(0, await file.read(bytes, 0)), number);
-  } finally {
-    await file.close();
-  }
+  await using file = await openFile(fileSystem, join(directory, segmentName(number)));
+  const bytes = new Uint8Array(SEGMENT_HEADER_BYTES);
+  return decodeSegmentHeader(bytes.subarray(0, await file.read(bytes, 0)), number);
 }
 
 /** Truncates the last segment after its last valid batch, and makes the rest durable. */

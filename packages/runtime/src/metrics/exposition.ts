@@ -22,11 +22,10 @@ export class Exposition {
     labels: Labels,
     value: number | Durations,
   ): void {
-    let family = this.#families.get(name);
-    if (!family) {
-      const head = `# HELP ${name} ${escaped(help)}\n# TYPE ${name} ${type}\n`;
-      this.#families.set(name, (family = { head, series: new Map() }));
-    }
+    const family = this.#families.getOrInsertComputed(name, () => ({
+      head: `# HELP ${name} ${escaped(help)}\n# TYPE ${name} ${type}\n`,
+      series: new Map(),
+    }));
     const lines =
       typeof value === "number" ? line(name, labels, value) : histogramLines(name, labels, value);
     family.series.set(labelText(labels), lines);

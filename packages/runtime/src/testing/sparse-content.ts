@@ -67,10 +67,6 @@ export class SparseContent {
   }
 
   #page(number: number): Uint8Array {
-    const known = this.#pages.get(number);
-    if (known) return known;
-    const created = new Uint8Array(PAGE_BYTES);
-    this.#pages.set(number, created);
-    return created;
+    return this.#pages.getOrInsertComputed(number, () => new Uint8Array(PAGE_BYTES));
   }
 }

@@ -381,12 +381,10 @@ export class SimulatedNetwork implements NetworkSwitch {
 
   #direction(from: string, to: string): Direction {
     const name = JSON.stringify([from, to]);
-    const known = this.#directions.get(name);
-    if (known) return known;
-    const random = this.#random.fork(name);
-    const created = new Direction(from, to, () => this.#options, random, this.#trace);
-    this.#directions.set(name, created);
-    return created;
+    return this.#directions.getOrInsertComputed(
+      name,
+      () => new Direction(from, to, () => this.#options, this.#random.fork(name), this.#trace),
+    );
   }
 }
 
