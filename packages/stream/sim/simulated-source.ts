@@ -1,5 +1,6 @@
 import { type Clock, integerBetween, pause, type Random } from "@quorate/runtime";
-import type { Batch, Source, SourceContext, SourceReader } from "../src/graph/connector.ts";
+import type { Batch } from "../src/core/sources/batch.ts";
+import type { Source, SourceContext, SourceReader } from "../src/graph/connector.ts";
 import type { SimulatedEvent, SimulatedSplit } from "./simulated-events.ts";
 import type { Cover } from "./stream-coverage.ts";
 

@@ -37,6 +37,9 @@ export type { LookupCacheOptions } from "./async/lookup-cache.ts";
 export type { LookupJoin } from "./async/lookup-join.ts";
 export type { BroadcastConnectedStreams, BroadcastStream } from "./api/broadcast-stream.ts";
 export type { ConnectedKeyedStreams, ConnectedStreams } from "./api/connected-streams.ts";
+export type { RecordLocation } from "./base/record-location.ts";
+export { type DeadLetter, deadLetter, type ErrorPolicy } from "./core/channels/error-policy.ts";
+export type { Batch, DroppedInput } from "./core/sources/batch.ts";
 export type { Aggregate } from "./core/state/aggregate.ts";
 export type { Interval } from "./core/joins/interval-join.ts";
 export type { TableJoinChange, TableRows } from "./core/joins/row-join.ts";
@@ -100,8 +103,6 @@ export {
 export type { Window } from "./core/windows/window.ts";
 export type { KeyedWindow } from "./core/windows/window-operator.ts";
 export type {
-  Batch,
-  DroppedInput,
   Sink,
   SinkContext,
   SinkWriter,
@@ -132,12 +133,6 @@ export {
   type SavepointDirectoryOptions,
 } from "./checkpoint/savepoint-directory.ts";
 export { fileCheckpoints, type FileCheckpointsOptions } from "./checkpoint/file-checkpoints.ts";
-export {
-  type DeadLetter,
-  deadLetter,
-  type ErrorPolicy,
-  type RecordLocation,
-} from "./core/channels/record-location.ts";
 export type { StateMigration } from "./core/state/migrations.ts";
 export type { CheckpointLayer, StateCodec } from "./core/state/layer.ts";
 export type { StateBackend } from "./core/state/state-backend.ts";

@@ -6,10 +6,10 @@ import {
 } from "../async/async-map-options.ts";
 import { AsyncMapOperator } from "../async/async-map.ts";
 import { checkLookupJoin, type LookupJoin, lookupJoinOperator } from "../async/lookup-join.ts";
+import { ERROR_POLICY, type ErrorPolicy } from "../core/channels/error-policy.ts";
 import { BroadcastStream } from "./broadcast-stream.ts";
 import { checkFunction } from "../base/check-function.ts";
 import { ConnectedStreams } from "./connected-streams.ts";
-import { ERROR_POLICY, type ErrorPolicy } from "../core/channels/record-location.ts";
 import { OUTPUT_TAG, type OutputTag } from "../core/channels/output-tag.ts";
 import { FilterOperator, FlatMapOperator, MapOperator } from "../core/operators/stateless.ts";
 import type { StateMigration } from "../core/state/migrations.ts";

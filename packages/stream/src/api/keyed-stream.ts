@@ -1,5 +1,10 @@
 import { is, type Rule } from "@quorate/runtime/options/internal";
-import { accumulate, type Aggregate, applyReduce } from "../core/state/aggregate.ts";
+import {
+  accumulate,
+  type Aggregate,
+  applyReduce,
+  checkAggregate,
+} from "../core/state/aggregate.ts";
 import {
   type CoKeys,
   type CoProcessFactory,
@@ -24,7 +29,7 @@ import { ASSIGNER, global, type WindowAssigner } from "../core/windows/assigners
 import { countEvictor } from "../core/windows/evictors.ts";
 import { countOrEndTrigger, countTrigger, everyCountTrigger } from "../core/windows/triggers.ts";
 import { BroadcastConnectedStreams, BroadcastStream } from "./broadcast-stream.ts";
-import { checkAggregate, checkFunction } from "../base/check-function.ts";
+import { checkFunction } from "../base/check-function.ts";
 import { checkingFirstResult, sameKeyType } from "../base/check-results.ts";
 import { ConnectedKeyedStreams } from "./connected-streams.ts";
 import type { DataStream } from "./data-stream.ts";

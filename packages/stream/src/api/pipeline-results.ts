@@ -3,8 +3,8 @@ import type { Graph } from "../graph/graph.ts";
 import { StreamError, validate } from "../base/stream-error.ts";
 import type { PipelineRun } from "../run/pipeline-run.ts";
 import { noRestart } from "../run/restart-strategy.ts";
+import { runGraph } from "../run/run-graph.ts";
 import { checkRunOptions, RUN_RULES, type RunOptions } from "../run/run-options.ts";
-import { runGraph } from "./run-pipeline.ts";
 
 /** The records of a stream in a running pipeline, for one `for await` loop. */
 export interface PipelineResults<T> extends AsyncIterableIterator<T> {

@@ -1,9 +1,9 @@
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { isPromiseLike } from "../base/is-promise-like.ts";
 import { checkFunction } from "../base/check-function.ts";
+import type { DeadLetter, ErrorPolicy } from "../core/channels/error-policy.ts";
 import { checkGraph } from "../graph/check-graph.ts";
 import type { Channel } from "../core/channels/channel.ts";
-import type { DeadLetter, ErrorPolicy } from "../core/channels/record-location.ts";
 import type { StateMigration } from "../core/state/migrations.ts";
 import type { OperatorContext } from "../core/operators/operator-context.ts";
 import { noEventTime, type WatermarkStrategy } from "../core/time/watermarks.ts";

@@ -2,7 +2,7 @@ import { seededRandom, shuffled } from "@quorate/runtime";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Checkpoint } from "../checkpoint/checkpoint.ts";
 import { layerOfSubtasks } from "../checkpoint/merge-layers.ts";
-import { ERROR_POLICY, type ErrorPolicy } from "../core/channels/record-location.ts";
+import { ERROR_POLICY, type ErrorPolicy } from "../core/channels/error-policy.ts";
 import type { StateBackend } from "../core/state/state-backend.ts";
 import { checkFileLoops } from "../graph/file-loops.ts";
 import type { Graph } from "../graph/graph.ts";

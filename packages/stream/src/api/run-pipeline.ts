@@ -1,11 +1,9 @@
 import { is } from "@quorate/runtime/options/internal";
-import { isDurable } from "../checkpoint/memory-checkpoints.ts";
-import type { Graph } from "../graph/graph.ts";
+import { runGraph } from "../run/run-graph.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { validate } from "../base/stream-error.ts";
-import { PipelineRun } from "../run/pipeline-run.ts";
-import { type CheckedRunOptions, checkRunOptions, type RunOptions } from "../run/run-options.ts";
-import { SubtaskLoop } from "../run/subtask-loop.ts";
+import type { PipelineRun } from "../run/pipeline-run.ts";
+import { checkRunOptions, type RunOptions } from "../run/run-options.ts";
 
 const PIPELINE = is.object("the result of createPipeline()", ["checkedGraph"]);
 
@@ -20,11 +18,4 @@ export function runPipeline(pipeline: Pipeline, options: RunOptions = {}): Pipel
   validate.argument("pipeline", pipeline, PIPELINE);
   const checked = checkRunOptions(options);
   return runGraph(pipeline.checkedGraph(), checked);
-}
-
-export function runGraph(graph: Graph, checked: CheckedRunOptions): PipelineRun {
-  const hasDurableCheckpoints = isDurable(checked.checkpoints);
-  return new PipelineRun(graph, checked, (restored, events) => [
-    new SubtaskLoop(graph, { ...checked, restored, hasDurableCheckpoints }, events(0)),
-  ]);
 }

@@ -1,5 +1,5 @@
 import { is } from "@quorate/runtime/options/internal";
-import { accumulate, type Aggregate } from "../core/state/aggregate.ts";
+import { accumulate, type Aggregate, checkAggregate } from "../core/state/aggregate.ts";
 import { OUTPUT_TAG, type OutputTag } from "../core/channels/output-tag.ts";
 import type { Key } from "../core/state/key-groups.ts";
 import { isEndless, type WindowAssigner } from "../core/windows/assigners.ts";
@@ -14,7 +14,7 @@ import {
 import type { DataStream } from "./data-stream.ts";
 import type { GraphInput } from "../graph/graph.ts";
 import type { Pipeline } from "./pipeline.ts";
-import { checkAggregate, checkEmits, checkFunction, checkMethods } from "../base/check-function.ts";
+import { checkEmits, checkFunction, checkMethods } from "../base/check-function.ts";
 import { StreamError, validate } from "../base/stream-error.ts";
 import { checkingFirstResult } from "../base/check-results.ts";
 

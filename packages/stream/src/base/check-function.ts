@@ -1,5 +1,4 @@
 import { is } from "@quorate/runtime/options/internal";
-import type { Aggregate } from "../core/state/aggregate.ts";
 import { StreamError, validate } from "./stream-error.ts";
 
 /**
@@ -26,10 +25,6 @@ export function checkMethods(
   const object = value as Record<string, unknown>;
   const present = optionalMethods.filter((name) => object[name] !== undefined);
   for (const name of [...methods, ...present]) checkFunction(`${name} of ${owner}`, object[name]);
-}
-
-export function checkAggregate<In, Acc, Out>(aggregate: Aggregate<In, Acc, Out>): void {
-  checkMethods("the aggregate", aggregate, ["create", "add", "result"], ["merge"]);
 }
 
 /** Checks a function whose last parameter is `emit`. Without it, the function has no output. */

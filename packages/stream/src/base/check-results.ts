@@ -1,7 +1,7 @@
 // Checks of what a program's functions return. A failure is a mistake in the program and not in
 // one record, so it ends the run under any error policy and restart strategy.
 import { isPromiseLike } from "./is-promise-like.ts";
-import { recordFailed } from "../core/channels/error-policy.ts";
+import { recordFailed } from "./record-failed.ts";
 import type { StreamError } from "./stream-error.ts";
 
 export function programError(name: string, problem: string): StreamError {

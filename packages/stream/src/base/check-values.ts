@@ -1,6 +1,5 @@
 import { inspect } from "node:util";
 import { is, type Rule } from "@quorate/runtime/options/internal";
-import { isKey } from "../core/state/key-groups.ts";
 import { StreamError } from "./stream-error.ts";
 
 export const TIME_DOMAIN: Rule = is.oneOf("event", "processing");
@@ -35,24 +34,4 @@ export function checkTime(name: string, timeMs: unknown): void {
 export function invalidTime(name: string, timeMs: unknown): StreamError {
   const message = `${name} must be a number of milliseconds, not ${formatValue(timeMs)}`;
   return new StreamError("invalid-timestamp", message);
-}
-
-/**
- * Rejects keys that would group unrelated records or separate related ones. Objects compare by
- * identity. `undefined` and `NaN` come from missing fields. Large integers have been rounded.
- *
- * @throws {StreamError} `record-failed`
- */
-export function checkKey(key: unknown): void {
-  if (!isKey(key) || Number.isNaN(key)) {
-    const message = `the key must be a string, number, bigint or boolean, not ${formatValue(key)}`;
-    throw new StreamError("record-failed", message);
-  }
-  if (Number.isInteger(key) && !Number.isSafeInteger(key)) {
-    throw new StreamError(
-      "record-failed",
-      `the key ${key} is too large to be an exact number, so different IDs may have been rounded ` +
-        "to it; read the field as a string or a bigint",
-    );
-  }
 }

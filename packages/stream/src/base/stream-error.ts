@@ -1,7 +1,7 @@
 import { QuorateError } from "@quorate/runtime/errors";
 import { brandError, declareNoEffect, markNotApplied } from "@quorate/runtime/errors/internal";
 import { Validator } from "@quorate/runtime/options/internal";
-import type { RecordLocation } from "../core/channels/record-location.ts";
+import type { RecordLocation } from "./record-location.ts";
 
 /**
  * The reason why a call or a run failed. The list is closed, so a `switch` can be exhaustive.

@@ -1,6 +1,6 @@
+import { type DeadLetter, deadLetter } from "../core/channels/error-policy.ts";
 import { Inputs } from "../core/operators/inputs.ts";
 import { outputTag } from "../core/channels/output-tag.ts";
-import { type DeadLetter, deadLetter } from "../core/channels/record-location.ts";
 import type { Sink } from "./connector.ts";
 import type { Graph, GraphInput, GraphNode } from "./graph.ts";
 

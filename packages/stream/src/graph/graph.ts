@@ -1,7 +1,7 @@
 import type { Channel } from "../core/channels/channel.ts";
+import type { ErrorPolicy } from "../core/channels/error-policy.ts";
 import type { Exchange } from "../core/exchange/exchange-output.ts";
 import type { OperatorContext } from "../core/operators/operator-context.ts";
-import type { ErrorPolicy } from "../core/channels/record-location.ts";
 import type { StateMigrations } from "../core/state/migrations.ts";
 import type { WatermarkStrategy } from "../core/time/watermarks.ts";
 import type { Sink, Source } from "./connector.ts";

@@ -1,6 +1,8 @@
 import { messageOf } from "@quorate/runtime/options/internal";
+import { recordFailed } from "../base/record-failed.ts";
+import type { RecordLocation } from "../base/record-location.ts";
 import type { Channel } from "../core/channels/channel.ts";
-import { onRecordError, recordFailed } from "../core/channels/error-policy.ts";
+import { onRecordError } from "../core/channels/error-policy.ts";
 import { ExchangeGate, type GateContext, gateStates } from "../core/exchange/exchange-gate.ts";
 import { ExchangeOutput } from "../core/exchange/exchange-output.ts";
 import type { Deferred } from "../core/channels/deferred.ts";
@@ -11,7 +13,6 @@ import type { OperatorContext } from "../core/operators/operator-context.ts";
 import { OperatorCounter } from "./operator-counts.ts";
 import { OperatorInput, type OnRecordError } from "../core/channels/operator-input.ts";
 import { Outputs, type Reader } from "../core/channels/outputs.ts";
-import type { RecordLocation } from "../core/channels/record-location.ts";
 import { SinkBuffer } from "../core/channels/sink-buffer.ts";
 import { SourceInput } from "../core/sources/source-input.ts";
 import type { LayerPieces, OperatorLayer } from "../core/state/layer.ts";

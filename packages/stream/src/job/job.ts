@@ -1,11 +1,11 @@
 import type { Clock } from "@quorate/runtime";
-import type { Batch } from "../graph/connector.ts";
-import { recordFailed } from "../core/channels/error-policy.ts";
+import { recordFailed } from "../base/record-failed.ts";
+import type { ErrorPolicy } from "../core/channels/error-policy.ts";
 import type { ExchangeBatch } from "../core/exchange/exchange-batch.ts";
 import type { ExchangeGate } from "../core/exchange/exchange-gate.ts";
 import type { ExchangeOutput } from "../core/exchange/exchange-output.ts";
+import type { Batch } from "../core/sources/batch.ts";
 import type { OperatorCounts } from "./operator-counts.ts";
-import type { ErrorPolicy } from "../core/channels/record-location.ts";
 import type { SinkBuffer } from "../core/channels/sink-buffer.ts";
 import type { Settling, SourceInput } from "../core/sources/source-input.ts";
 import type {

@@ -1,4 +1,4 @@
-import type { Batch } from "../graph/connector.ts";
+import type { Batch } from "../core/sources/batch.ts";
 import { encodeState } from "../core/state/layer.ts";
 import { v8Codec } from "../checkpoint/v8-codec.ts";
 import type { KafkaRecord } from "../connectors/kafka/kafka-record.ts";

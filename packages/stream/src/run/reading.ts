@@ -1,6 +1,7 @@
 import { messageOf } from "@quorate/runtime/options/internal";
 import { rejectPromise } from "../base/check-results.ts";
-import type { Batch, SourceReader } from "../graph/connector.ts";
+import type { Batch } from "../core/sources/batch.ts";
+import type { SourceReader } from "../graph/connector.ts";
 import type { SourceInput } from "../core/sources/source-input.ts";
 import { StreamError } from "../base/stream-error.ts";
 

@@ -5,7 +5,7 @@ import type { CheckpointStore } from "../checkpoint/checkpoint-store.ts";
 import { memoryCheckpoints } from "../checkpoint/memory-checkpoints.ts";
 import type { Savepoint } from "../checkpoint/savepoint.ts";
 import { CODEC } from "../checkpoint/storage-rules.ts";
-import { ERROR_POLICY, type ErrorPolicy } from "../core/channels/record-location.ts";
+import { ERROR_POLICY, type ErrorPolicy } from "../core/channels/error-policy.ts";
 import type { StateCodec } from "../core/state/layer.ts";
 import type { StateBackend } from "../core/state/state-backend.ts";
 import { validate } from "../base/stream-error.ts";

@@ -1,8 +1,9 @@
 import type { MessagePort } from "node:worker_threads";
 import { messageOf } from "@quorate/runtime/options/internal";
 import type { LogLine } from "@quorate/runtime/threads/internal";
+import type { RecordLocation } from "../base/record-location.ts";
+import type { ErrorPolicy } from "../core/channels/error-policy.ts";
 import type { ExchangeBatch } from "../core/exchange/exchange-batch.ts";
-import type { ErrorPolicy, RecordLocation } from "../core/channels/record-location.ts";
 import type { StateBackendReference } from "../core/state/state-backend.ts";
 import { StreamError, type StreamErrorCode } from "../base/stream-error.ts";
 import type { SubtaskMetrics } from "../run/metrics.ts";

@@ -4,6 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import { systemFileSystem } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { afterEach, describe, expect, it, vi } from "vitest";
+import { describePlace } from "../../src/base/record-location.ts";
 import {
   boundedDisorder,
   type CheckpointStore,
@@ -22,7 +23,6 @@ import {
 } from "../../src/index.ts";
 import { jsonLines, linesSink, linesSource } from "../../src/lines.ts";
 import { webSink } from "../../src/streams.ts";
-import { describePlace } from "../../src/base/describe-place.ts";
 import { isPermanentFailure } from "../../src/base/permanent-failure.ts";
 import { receivedError, sentError } from "../../src/threads/thread-messages.ts";
 import { Fed } from "./fed.ts";

@@ -5,8 +5,8 @@ import {
   TextReading,
 } from "@quorate/records/internal";
 import { RecordsError } from "@quorate/records";
-import type { Batch } from "../../graph/connector.ts";
 import { StreamError } from "../../base/stream-error.ts";
+import type { Batch } from "../../core/sources/batch.ts";
 import { InvalidRecords, onInvalidOf, sourceError, type TextInput } from "../shared/decoding.ts";
 import {
   type FilePosition,

@@ -1,7 +1,8 @@
 import { basename } from "node:path";
 import { type Clock, pause } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
-import type { Batch, SourceContext } from "../../graph/connector.ts";
+import type { Batch } from "../../core/sources/batch.ts";
+import type { SourceContext } from "../../graph/connector.ts";
 import { foreignPosition } from "../shared/failures.ts";
 import { type Comparison, FileChanges, type FoundFile } from "./file-changes.ts";
 import { type FilePosition, Fingerprint, VACATED } from "./file-identity.ts";

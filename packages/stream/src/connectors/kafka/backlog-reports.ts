@@ -1,4 +1,4 @@
-import type { Batch } from "../../graph/connector.ts";
+import type { Batch } from "../../core/sources/batch.ts";
 import { splitName } from "./own-partitions.ts";
 import {
   type Fetched,

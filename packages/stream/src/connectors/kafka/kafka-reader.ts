@@ -1,7 +1,8 @@
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import { isPromiseLike } from "../../base/is-promise-like.ts";
-import type { Batch, SourceContext } from "../../graph/connector.ts";
-import type { RecordLocation } from "../../core/channels/record-location.ts";
+import type { RecordLocation } from "../../base/record-location.ts";
+import type { Batch } from "../../core/sources/batch.ts";
+import type { SourceContext } from "../../graph/connector.ts";
 import { decodeAll, InvalidRecords } from "../shared/decoding.ts";
 import { BacklogReports, backlogs } from "./backlog-reports.ts";
 import { KafkaClient } from "./kafka-client.ts";

@@ -1,8 +1,8 @@
 import { ResponseError } from "@platformatic/kafka";
 import type { Clock } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
-import type { DroppedInput } from "../../graph/connector.ts";
 import { StreamError } from "../../base/stream-error.ts";
+import type { DroppedInput } from "../../core/sources/batch.ts";
 import { fetchApi, type FetchResponse } from "./fetch-api.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 import type { RecordBatch } from "./kafka-record.ts";

@@ -1,6 +1,6 @@
 import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
+import type { Batch } from "../../core/sources/batch.ts";
 import type {
-  Batch,
   Sink,
   SinkContext,
   SinkWriter,

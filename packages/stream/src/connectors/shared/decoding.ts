@@ -4,9 +4,9 @@ import type { TextReading, TextReadingOptions } from "@quorate/records/internal"
 import { emitWarning } from "@quorate/runtime/internal";
 import { SLOW_CALL_MS } from "../../async/async-map.ts";
 import { isPromiseLike } from "../../base/is-promise-like.ts";
-import type { DroppedInput } from "../../graph/connector.ts";
-import type { RecordLocation } from "../../core/channels/record-location.ts";
+import type { RecordLocation } from "../../base/record-location.ts";
 import { StreamError } from "../../base/stream-error.ts";
+import type { DroppedInput } from "../../core/sources/batch.ts";
 import { isOutage, outageError, reasonOf } from "./failures.ts";
 
 /**

@@ -1,8 +1,9 @@
 import type { Agent, OutgoingHttpHeaders } from "node:http";
 import type { Clock } from "@quorate/runtime";
 import { is, type OptionRules, required, secret } from "@quorate/runtime/options/internal";
-import type { Batch, Source, SourceContext } from "../../graph/connector.ts";
-import type { RecordLocation } from "../../core/channels/record-location.ts";
+import type { RecordLocation } from "../../base/record-location.ts";
+import type { Batch } from "../../core/sources/batch.ts";
+import type { Source, SourceContext } from "../../graph/connector.ts";
 import { StreamError, validate } from "../../base/stream-error.ts";
 import { decodeAll, InvalidRecords, type OnInvalid } from "../shared/decoding.ts";
 import { describeUrl } from "../shared/failures.ts";

@@ -1,9 +1,10 @@
-import { is, type OptionRules } from "@quorate/runtime/options/internal";
-import type { Batch, Source, SourceContext } from "../../graph/connector.ts";
-import { StreamError } from "../../base/stream-error.ts";
+import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
+import type { Batch } from "../../core/sources/batch.ts";
+import type { Source, SourceContext } from "../../graph/connector.ts";
+import { StreamError, validate } from "../../base/stream-error.ts";
 import { foreignPosition } from "../shared/failures.ts";
 import { ChunkQueue } from "./chunk-queue.ts";
-import type { Chunks } from "./closable.ts";
+import { type Chunks, closedBy } from "./closable.ts";
 
 /** Options for `iterableSource` and `linesSource`. */
 export interface StreamSourceOptions {
@@ -81,4 +82,29 @@ export function streamSource<C, T>(
       if (state.isStarted && !state.isEnded) released.abort();
     },
   };
+}
+
+const ITERABLE: Rule = {
+  expected: "an iterable or a stream (call a generator function to get one)",
+  accepts: (value) => Symbol.asyncIterator in Object(value) || Symbol.iterator in Object(value),
+};
+
+/**
+ * Reads the values of an iterable, a Node.js `Readable` or a web `ReadableStream` as records. One
+ * subtask reads them, as fast as the pipeline processes them. They cannot be replayed; see
+ * `afterLoss`. The end of the run closes the iterable, as leaving a `for await` loop does.
+ *
+ * @throws {StreamError} `invalid-option`
+ */
+export function iterableSource<T>(
+  iterable: AsyncIterable<T> | Iterable<T>,
+  options?: StreamSourceOptions,
+): Source<T> {
+  validate.argument("iterable", iterable, ITERABLE);
+  const checked = validate.options("iterableSource", options, STREAM_SOURCE_RULES);
+  return streamSource(
+    (signal) => closedBy(signal, iterable),
+    (records) => ({ records }),
+    checked,
+  );
 }

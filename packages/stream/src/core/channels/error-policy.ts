@@ -1,11 +1,50 @@
-import { messageOf } from "@quorate/runtime/options/internal";
-import { formatValue } from "../../base/check-values.ts";
-import { StreamError } from "../../base/stream-error.ts";
+import { messageOf, type Rule } from "@quorate/runtime/options/internal";
+import { isFailure, recordFailed } from "../../base/record-failed.ts";
+import type { RecordLocation } from "../../base/record-location.ts";
+import { StreamError, validate } from "../../base/stream-error.ts";
 import type { Channel } from "./channel.ts";
-import { describePlace } from "../../base/describe-place.ts";
 import type { OnRecordError } from "./operator-input.ts";
-import type { OutputTag } from "./output-tag.ts";
-import type { ErrorPolicy, RecordLocation } from "./record-location.ts";
+import { OUTPUT_TAG, type OutputTag } from "./output-tag.ts";
+
+/** A record that an operator failed on. */
+export interface DeadLetter<T = unknown> {
+  readonly record: T;
+  readonly timestampMs: number;
+  /** The ID of the operator that failed. */
+  readonly operator: string;
+  readonly message: string;
+  /**
+   * The place of the source record that led to this one. It is `undefined` after an
+   * exchange between subtasks.
+   */
+  readonly place: RecordLocation | undefined;
+}
+
+/**
+ * How to handle a record on which an operator's function throws.
+ *
+ * - `"fail"`: the run fails with `record-failed`, and its restart strategy applies.
+ * - `"skip"`: the record is dropped and counted.
+ * - `deadLetter(tag)`: the record is counted and sent to that side output of the operator.
+ *
+ * State changes and output from before the error are not rolled back. An error in a timer always
+ * fails the run.
+ */
+export type ErrorPolicy = "fail" | "skip" | { readonly deadLetter: OutputTag<DeadLetter> };
+
+export const ERROR_POLICY: Rule = {
+  expected: '"fail", "skip" or deadLetter(tag)',
+  accepts: (value) =>
+    value === "fail" ||
+    value === "skip" ||
+    OUTPUT_TAG.accepts((value as { deadLetter?: unknown } | undefined)?.deadLetter),
+};
+
+/** An error policy that sends failed records to the operator's side output `tag`. */
+export function deadLetter<T>(tag: OutputTag<DeadLetter<T>>): ErrorPolicy {
+  validate.argument("the tag of deadLetter", tag, OUTPUT_TAG);
+  return { deadLetter: tag };
+}
 
 export interface ErrorPolicyContext {
   /** The ID of the operator. */
@@ -34,39 +73,4 @@ export function onRecordError(context: ErrorPolicyContext): OnRecordError {
   };
 }
 
-/** Maximum length of a record in an error message. */
-const MAX_RECORD_CHARACTERS = 200;
-
 const STATE_ERRORS: ReadonlySet<string> = new Set(["state-failed", "incompatible-state"]);
-
-/** Errors that already name the operator that failed. */
-const failures = new WeakSet<object>();
-
-/**
- * Wraps `cause` in an error that names the operator and the record's place, or shows the record if
- * its place is unknown. A `StreamError` keeps its code.
- */
-export function recordFailed(
-  id: string,
-  cause: unknown,
-  place: RecordLocation | undefined,
-  record?: unknown,
-): StreamError {
-  if (isFailure(cause)) return cause;
-  let where = "";
-  if (place) where = ` at ${describePlace(place)}`;
-  else if (record !== undefined) where = ` at the record ${truncate(formatValue(record))}`;
-  const message = `${id} failed${where}: ${messageOf(cause)}`;
-  const code = cause instanceof StreamError ? cause.code : "record-failed";
-  const failure = new StreamError(code, message, { cause, place });
-  failures.add(failure);
-  return failure;
-}
-
-function isFailure(error: unknown): error is StreamError {
-  return error instanceof StreamError && failures.has(error);
-}
-
-function truncate(text: string): string {
-  return text.length > MAX_RECORD_CHARACTERS ? `${text.slice(0, MAX_RECORD_CHARACTERS)}…` : text;
-}

@@ -1,8 +1,7 @@
-import { checkKey } from "../../base/check-values.ts";
 import type { Channel } from "../channels/channel.ts";
 import { FunctionOperator, type TimerFunction } from "../operators/function-operator.ts";
 import type { OperatorContext } from "../operators/operator-context.ts";
-import { type Key, keyGroup, subtaskOfGroup } from "../state/key-groups.ts";
+import { checkKey, type Key, keyGroup, subtaskOfGroup } from "../state/key-groups.ts";
 import type { ValueState } from "../state/states.ts";
 import type { RowUpdate, TableRows } from "./row-join.ts";
 

@@ -12,13 +12,7 @@ import type {
   StoredOperatorLayer,
 } from "../state/layer.ts";
 import type { Filling, PagedRows } from "../state/row-store.ts";
-
-/** A job's processing time. It advances only at ticks, so a record costs no clock call. */
-export interface ProcessingTime {
-  readonly nowMs: number;
-  /** Calls `listener` at each tick. Operators are notified in graph order. */
-  onTick(listener: (nowMs: number) => void): void;
-}
+import type { ProcessingTime } from "../time/ticked-time.ts";
 
 /** The size of an operator's state in one subtask. */
 export interface StateSize {

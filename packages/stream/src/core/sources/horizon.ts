@@ -1,5 +1,5 @@
 import { warnFutureTime } from "../../base/warnings.ts";
-import type { ProcessingTime } from "../operators/operator-context.ts";
+import type { ProcessingTime } from "../time/ticked-time.ts";
 
 /** Limits how far the watermarks of a source may be ahead of the clock. */
 export class Horizon {

@@ -1,11 +1,11 @@
-import type { Batch, DroppedInput } from "../../graph/connector.ts";
+import type { RecordLocation } from "../../base/record-location.ts";
 import { checkTime, invalidTime } from "../../base/check-values.ts";
 import { warnNotCaughtUp } from "../../base/warnings.ts";
 import type { Channel } from "../channels/channel.ts";
 import type { OperatorContext } from "../operators/operator-context.ts";
 import { NO_GROUPS } from "../state/layer.ts";
 import type { OnRecordError } from "../channels/operator-input.ts";
-import type { RecordLocation } from "../channels/record-location.ts";
+import type { Batch, DroppedInput } from "./batch.ts";
 import {
   type Rest,
   type SlowestSplit,

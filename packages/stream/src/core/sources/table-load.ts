@@ -1,4 +1,4 @@
-import type { Batch } from "../../graph/connector.ts";
+import type { Batch } from "./batch.ts";
 
 /** How long windows wait for a table that reports nothing before `onUnreported` is called. */
 const WARN_AFTER_MS = 60_000;

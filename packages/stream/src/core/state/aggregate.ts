@@ -1,3 +1,4 @@
+import { checkMethods } from "../../base/check-function.ts";
 import { isPromiseLike } from "../../base/is-promise-like.ts";
 import { StreamError } from "../../base/stream-error.ts";
 
@@ -13,6 +14,10 @@ export interface Aggregate<In, Acc, Out> {
   readonly result: (accumulator: Acc) => Out;
   /** Combines the accumulators of two windows that merge. Only session windows need it. */
   readonly merge?: (accumulator: Acc, other: Acc) => Acc;
+}
+
+export function checkAggregate<In, Acc, Out>(aggregate: Aggregate<In, Acc, Out>): void {
+  checkMethods("the aggregate", aggregate, ["create", "add", "result"], ["merge"]);
 }
 
 /** Adds a value to an accumulator, which is `undefined` before the first value. */

@@ -1,3 +1,6 @@
+import { formatValue } from "../../base/check-values.ts";
+import { StreamError } from "../../base/stream-error.ts";
+
 /**
  * The value that records are grouped by. Keys are compared as in a `Map`: 0 equals -0, but 1
  * differs from "1". To group by several fields, combine them into a string.
@@ -11,6 +14,26 @@ export type Key = string | number | bigint | boolean;
 export function isKey(key: unknown): key is Key {
   const type = typeof key;
   return type === "string" || type === "number" || type === "bigint" || type === "boolean";
+}
+
+/**
+ * Rejects keys that would group unrelated records or separate related ones. Objects compare by
+ * identity. `undefined` and `NaN` come from missing fields. Large integers have been rounded.
+ *
+ * @throws {StreamError} `record-failed`
+ */
+export function checkKey(key: unknown): void {
+  if (!isKey(key) || Number.isNaN(key)) {
+    const message = `the key must be a string, number, bigint or boolean, not ${formatValue(key)}`;
+    throw new StreamError("record-failed", message);
+  }
+  if (Number.isInteger(key) && !Number.isSafeInteger(key)) {
+    throw new StreamError(
+      "record-failed",
+      `the key ${key} is too large to be an exact number, so different IDs may have been rounded ` +
+        "to it; read the field as a string or a bigint",
+    );
+  }
 }
 
 /**

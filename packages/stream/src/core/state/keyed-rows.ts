@@ -1,9 +1,8 @@
 import { FrozenRows, type RowUser } from "./frozen-rows.ts";
-import type { Key } from "./key-groups.ts";
+import { checkKey, type Key } from "./key-groups.ts";
 import type { EncodedRow } from "./layer-encoding.ts";
 import { SPLIT_LIMITS, type SplitLimits } from "./layer.ts";
 import type { StateDefinition, StateMigrations } from "./migrations.ts";
-import { checkKey } from "../../base/check-values.ts";
 import { StreamError } from "../../base/stream-error.ts";
 import type { TimeDomain } from "./key-timer.ts";
 import { hashOf } from "./parts.ts";

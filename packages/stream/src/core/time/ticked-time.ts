@@ -1,4 +1,9 @@
-import type { ProcessingTime } from "../operators/operator-context.ts";
+/** A job's processing time. It advances only at ticks, so a record costs no clock call. */
+export interface ProcessingTime {
+  readonly nowMs: number;
+  /** Calls `listener` at each tick. Operators are notified in graph order. */
+  onTick(listener: (nowMs: number) => void): void;
+}
 
 /** Processing time that advances only when `tick` is called, and never goes backward. */
 export class TickedTime implements ProcessingTime {

@@ -1,4 +1,5 @@
-import type { Batch, Source, SourceContext, SourceReader } from "../../../src/graph/connector.ts";
+import type { Batch } from "../../../src/core/sources/batch.ts";
+import type { Source, SourceContext, SourceReader } from "../../../src/graph/connector.ts";
 import type { PostgresChange } from "../../../src/postgres.ts";
 
 /** Drives a `postgresChanges` source as a run would, one batch at a time. */

@@ -1,4 +1,4 @@
-import type { Batch } from "../../../graph/connector.ts";
+import type { Batch } from "../../../core/sources/batch.ts";
 import type { PostgresChange } from "./change.ts";
 import { EPOCH_MS, type Message, type Relation } from "./pgoutput.ts";
 import { type ChangesPosition, formatLsn, parseLsn, positionLost } from "./position.ts";

@@ -1,5 +1,18 @@
 import { formatValue } from "./check-values.ts";
-import type { RecordLocation } from "../core/channels/record-location.ts";
+
+/** The place in a source from which a record was read. */
+export interface RecordLocation {
+  /** The ID of the source in the pipeline. */
+  readonly source: string;
+  readonly split: string;
+  /**
+   * The position before the record's batch, or `undefined` at the start of the split. Reading from
+   * this position returns the record again.
+   */
+  readonly position: unknown;
+  /** The zero-based index of the record among those read from `position`. */
+  readonly index: number;
+}
 
 /** The parts of the built-in sources' positions that mean something to a user. */
 interface KnownPosition {

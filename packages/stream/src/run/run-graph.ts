@@ -1,0 +1,13 @@
+import { isDurable } from "../checkpoint/memory-checkpoints.ts";
+import type { Graph } from "../graph/graph.ts";
+import { PipelineRun } from "./pipeline-run.ts";
+import type { CheckedRunOptions } from "./run-options.ts";
+import { SubtaskLoop } from "./subtask-loop.ts";
+
+/** Runs a graph as one subtask in this thread. */
+export function runGraph(graph: Graph, checked: CheckedRunOptions): PipelineRun {
+  const hasDurableCheckpoints = isDurable(checked.checkpoints);
+  return new PipelineRun(graph, checked, (restored, events) => [
+    new SubtaskLoop(graph, { ...checked, restored, hasDurableCheckpoints }, events(0)),
+  ]);
+}
