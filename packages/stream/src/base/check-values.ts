@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { inspect } from "node:util";
 import { is, type Rule } from "@quorate/runtime/options/internal";
 import { StreamError } from "./stream-error.ts";
@@ -20,6 +21,16 @@ export const POSITIVE_OR_INFINITY: Rule = {
 export function formatValue(value: unknown): string {
   const text = inspect(value, { depth: 1, breakLength: Infinity, maxStringLength: 100 });
   return value instanceof Date ? `the Date ${text}` : text;
+}
+
+const MIN_DIGESTED_LENGTH = 36;
+
+/** Describes a string for an error message, without revealing its text. */
+export function outlineOfText(text: string): string {
+  const length = Array.from(text).length;
+  const digest =
+    length < MIN_DIGESTED_LENGTH ? "" : ` whose md5 starts with ${hash("md5", text).slice(0, 4)}`;
+  return `text of length ${length}${digest}`;
 }
 
 /**

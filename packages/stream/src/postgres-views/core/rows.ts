@@ -1,5 +1,5 @@
 // The rows of a view, and when SQL takes two of their values to be equal.
-import { hash } from "node:crypto";
+import { outlineOfText } from "../../base/check-values.ts";
 import { StreamError } from "../../base/stream-error.ts";
 import { Decimal } from "./decimal.ts";
 import { Opaque } from "./opaque.ts";
@@ -18,7 +18,6 @@ export type Emit = (row: Row, weight: number, before?: Row) => void;
  * Errors show the start of a text's MD5 only from this length, which is that of a UUID. For a
  * shorter text, it would help too much in guessing the value.
  */
-const MIN_DIGESTED_LENGTH = 36;
 
 /**
  * A date or timestamp as PostgreSQL prints it in UTC. Within a year, the text sorts by time. Group
@@ -104,11 +103,7 @@ export function hasText(value: Value): boolean {
 export function outlineOf(value: Value): string {
   if (isList(value)) return `${value.length} rows`;
   if (!hasText(value)) return String(value);
-  const text = String(value);
-  const length = Array.from(text).length;
-  const digest =
-    length < MIN_DIGESTED_LENGTH ? "" : ` whose md5 starts with ${hash("md5", text).slice(0, 4)}`;
-  return `text of length ${length}${digest}`;
+  return outlineOfText(String(value));
 }
 
 export function outlineOfRow(row: Row, columns: readonly string[] = Object.keys(row)): string {
