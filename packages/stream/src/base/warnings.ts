@@ -3,19 +3,6 @@
 import { emitWarning } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 
-/** Unix times from 2001 to 2096 in seconds. As milliseconds, they are five weeks of early 1970. */
-const UNIX_SECONDS = { min: 1e9, max: 4e9 };
-/** The year 5138 in milliseconds, and 1973 in microseconds. */
-const MIN_UNIX_MICROSECONDS = 1e14;
-
-export function warnNoSink(id: string): void {
-  emitWarning(
-    "QUORATE_STREAM_NO_SINK",
-    `the output of ${id} reaches no sink and is discarded; end the stream with .to(sink, id)`,
-    { operator: id },
-  );
-}
-
 export function warnQuietInput(source: string, split: string): void {
   emitWarning(
     "QUORATE_STREAM_QUIET_INPUT",
@@ -42,18 +29,6 @@ export function warnNotCaughtUp(source: string, split: string): void {
       "caught up, so its windows stay open despite followClock. Check for an outage or an open " +
       "transaction. A source that never sets caughtUpAtMs on a batch does not support followClock",
     { source, split },
-  );
-}
-
-/** Warns if an operator's first watermark looks like a Unix time in another unit. */
-export function warnIfNotMilliseconds(id: string, timeMs: number): void {
-  const isSeconds = timeMs >= UNIX_SECONDS.min && timeMs < UNIX_SECONDS.max;
-  if (!isSeconds && !(timeMs >= MIN_UNIX_MICROSECONDS && timeMs < Infinity)) return;
-  emitWarning(
-    "QUORATE_STREAM_EVENT_TIME",
-    `${id} reached the event time ${timeMs}, which looks like ` +
-      `${isSeconds ? "seconds" : "microseconds or nanoseconds"}; timestamps must be milliseconds`,
-    { operator: id },
   );
 }
 

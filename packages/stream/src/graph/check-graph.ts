@@ -1,10 +1,9 @@
 import { type Graph, isUserFunction, upstreamSources } from "./graph.ts";
 import { StreamError } from "../base/stream-error.ts";
 import { tableSources } from "./table-sources.ts";
-import { warnNoSink } from "../base/warnings.ts";
 
 /**
- * Checks a graph before it runs, and warns about output that reaches no sink.
+ * Checks a graph before it runs.
  *
  * @throws {StreamError} `invalid-graph` if the graph is empty, or an operator needs event time from
  * a source that has none
@@ -14,9 +13,7 @@ export function checkGraph(graph: Graph): void {
     throw new StreamError("invalid-graph", "the pipeline has no source; add one with from()");
   }
   const tables = tableSources(graph);
-  const read = new Set(graph.flatMap(({ inputs }) => inputs.map(({ from }) => from)));
   for (const [at, node] of graph.entries()) {
-    if (node.role !== "sink" && !read.has(at)) warnNoSink(node.id);
     if (node.role !== "operator" || !node.usesEventTime) continue;
     const sources = upstreamSources(graph, at, (one) => !isUserFunction(one));
     // A table gets its event time from the join, so only an operator before the join lacks it.

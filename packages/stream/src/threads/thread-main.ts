@@ -22,9 +22,6 @@ import {
   type ThreadEvent,
 } from "./thread-messages.ts";
 
-/** The main thread builds the same pipeline, so it has already logged the warnings about that. */
-const BUILD_WARNING = /^QUORATE_STREAM_/;
-
 /**
  * Runs one subtask in a worker thread. It follows the main thread's commands and exchanges batches
  * with the other workers.
@@ -88,14 +85,8 @@ class ThreadSubtask {
 
   async #start(): Promise<void> {
     const { program, argument, subtask, subtasks, restored, alignment, options } = this.#data;
-    let isLoaded = false;
-    if (this.#data.forwardsLogs) {
-      forwardLogs((line) => {
-        if (isLoaded || !BUILD_WARNING.test(line.fields.code)) this.#report({ kind: "log", line });
-      });
-    }
+    if (this.#data.forwardsLogs) forwardLogs((line) => this.#report({ kind: "log", line }));
     const { pipeline, codec } = await loadProgram(program, argument);
-    isLoaded = true;
     const { batchRecords, credits, state, ...rest } = options;
     const loop = new SubtaskLoop(
       pipeline.graph,

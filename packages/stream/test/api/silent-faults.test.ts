@@ -400,24 +400,6 @@ describe("warnings", () => {
   const inWindows = (keyed: KeyedStream<string, number>): Promise<unknown> =>
     run(keyed.window(tumbling(10)).reduce(sum));
 
-  it.each<[string, string, () => unknown]>([
-    ["EVENT_TIME", "looks like seconds", () => inWindows(timed([1_700_000_000]))],
-    ["EVENT_TIME", "looks like microseconds", () => inWindows(timed([1.7e15]))],
-    [
-      "NO_SINK",
-      "reduce-1 reaches no sink",
-      () => {
-        const pipeline = createPipeline();
-        timed([1], pipeline).reduce(sum);
-        return runForTest(pipeline);
-      },
-    ],
-  ])("QUORATE_STREAM_%s: %s", async (code, text, build) => {
-    const warnings = captureWarnings();
-    await build();
-    expect(warnings).toEqual([expect.stringMatching(`^QUORATE_STREAM_${code}: .*${text}`)]);
-  });
-
   it("are absent for a correct program", async () => {
     const warnings = captureWarnings();
     await inWindows(timed([1_700_000_000_000]));

@@ -11,7 +11,6 @@ test("a warning that every thread raises reaches the caller's logger once", asyn
   });
   await run.done;
   expect(logger.warn.mock.calls).toEqual([
-    [{ code: "QUORATE_STREAM_TEST" }, "built"],
     [{ code: "QUORATE_TEST", err: new Error("cause") }, "ran"],
   ]);
 });

@@ -1,4 +1,3 @@
-import { emitWarning } from "@quorate/runtime/internal";
 import { StreamError } from "../../base/stream-error.ts";
 import { type FilePosition, Fingerprint, VACATED } from "./file-identity.ts";
 import { type FileListing, hasRotationSuffix, isNamedAsLog, logOf } from "./file-listing.ts";
@@ -52,15 +51,11 @@ export class FileChanges {
   readonly #disk: InputDisk;
   readonly #listing: FileListing;
   readonly #archives: LogArchives;
-  readonly #isFollowing: boolean;
-  /** The logs whose copy has been reported. */
-  readonly #copiedLogs = new Set<string>();
 
-  constructor(disk: InputDisk, listing: FileListing, archives: LogArchives, isFollowing: boolean) {
+  constructor(disk: InputDisk, listing: FileListing, archives: LogArchives) {
     this.#disk = disk;
     this.#listing = listing;
     this.#archives = archives;
-    this.#isFollowing = isFollowing;
   }
 
   async compare<F extends KnownFile>(known: ReadonlyMap<string, F>): Promise<Comparison<F>> {
@@ -345,25 +340,13 @@ export class FileChanges {
         : { ...position, at: copy.size, tail: await copy.tail(file, copy.size) },
     );
     // The log still starts with the whole file, so this is a copy from before the truncation.
-    if (end && (await this.#ifMatches(log.name, end))) {
-      this.#warnOfCopy(name, log.name);
-      return undefined;
-    }
+    if (end && (await this.#ifMatches(log.name, end))) return undefined;
     // If the log was truncated during this scan, the next scan decides.
     const isTruncated = await this.#inspect(
       log.name,
       async (fingerprint, file) => !(await fingerprint.matches(file, log.position)),
     );
     return isTruncated ? undefined : found;
-  }
-
-  #warnOfCopy(name: string, log: string): void {
-    if (this.#copiedLogs.has(log)) return;
-    this.#copiedLogs.add(log);
-    const message =
-      `${this.#listing.path(name)} is a copy of ${log}, so its records are not read again. ` +
-      "If it is not a rotated log, give it another name";
-    emitWarning("QUORATE_FILES_COPY", message, { path: this.#listing.path(name) });
   }
 
   /** logrotate writes `app.log.1.gz` before it removes `app.log.1`. Until then, it is a copy. */
@@ -379,10 +362,7 @@ export class FileChanges {
     const plain = await this.#fingerprint(original);
     // If the original was removed during this scan, the next scan continues its position here.
     if (!plain) return isTracked(original);
-    const isCopy = plain.matchesStart(fingerprint.start);
-    // A following source sees such a copy during every rotation.
-    if (isCopy && isWanted && !this.#isFollowing) this.#warnOfCopy(name, original);
-    return isCopy;
+    return plain.matchesStart(fingerprint.start);
   }
 
   /** `gunzip -k` leaves the text of a known archive beside it. */
@@ -396,9 +376,7 @@ export class FileChanges {
     if (!archive || !isTracked(archive.name) || archive.position.head === "") return false;
     const { position } = archive;
     const isLonger = position.isEnd && fingerprint.size > position.at;
-    if (isLonger || !fingerprint.matchesStart({ ...position, decodedBytes: 0 })) return false;
-    this.#warnOfCopy(name, archive.name);
-    return true;
+    return !isLonger && fingerprint.matchesStart({ ...position, decodedBytes: 0 });
   }
 
   /** Returns the file's fingerprint if `position` belongs to the file. */

@@ -27,8 +27,8 @@ const MAX_STRAGGLER_MS = 7 * 86_400_000;
 export interface FileOrder<T> {
   /** The oldest record if the file is unsorted, or else the next one. Empty if there is none. */
   readonly first: readonly T[];
-  /** Set if the file was checked to its end, and has records that break the watermark's bound. */
-  readonly unsorted?: { readonly endAt: number; readonly records: number };
+  /** The offset of the file's end, if it was checked that far and breaks the watermark's bound. */
+  readonly unsortedUntil?: number;
 }
 
 /** Reads ahead to find the record at which a waiting file must hold the watermark. */
@@ -52,7 +52,7 @@ export async function checkOrder<T>(
     if (!hasMore) {
       if (disorder.late === 0 || (isAlone && !isUnsorted)) return { first };
       const { records: oldest } = isUnsorted ? disorder.oldest : disorder.oldestRecent;
-      return { first: oldest, unsorted: { endAt: position.at, records: disorder.count } };
+      return { first: oldest, unsortedUntil: position.at };
     }
     const limitBytes = isTooLong ? 0 : isUnsorted ? MAX_UNSORTED_BYTES : sampleBytes;
     if (first.length > 0 && position.at - startAt > limitBytes) return { first };

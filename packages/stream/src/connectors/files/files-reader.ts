@@ -1,6 +1,5 @@
 import { basename } from "node:path";
 import { type Clock, pause } from "@quorate/runtime";
-import { emitWarning } from "@quorate/runtime/internal";
 import type { Batch } from "../../core/sources/batch.ts";
 import type { SourceContext } from "../../graph/connector.ts";
 import { foreignPosition } from "../shared/failures.ts";
@@ -32,9 +31,6 @@ interface TrackedFile {
   /** Whether the file is open and keeps its slot until it has been read. */
   isActive: boolean;
 }
-
-/** Unsorted files cause a warning about memory once they have had this many records in total. */
-const WARN_AT_UNSORTED_RECORDS = 1_000_000;
 
 type Batches<T> = AsyncGenerator<Batch<T>, void>;
 
@@ -78,7 +74,6 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   #isIdle = false;
   /** Whether the reader has been idle, and has found a file since then. */
   #hasSettled = false;
-  #unsortedRecords = 0;
 
   constructor(
     settings: FilesSourceSettings<T>,
@@ -101,7 +96,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     this.#listing = new FileListing(disk, settings, context);
     this.#archives = new LogArchives(disk, this.#listing, clock, context.positions);
     this.#storesArchives = context.subtask === 0;
-    this.#changes = new FileChanges(disk, this.#listing, this.#archives, settings.follow);
+    this.#changes = new FileChanges(disk, this.#listing, this.#archives);
     this.#missing = new MissingFiles(clock);
     for (const [name, stored] of context.positions) {
       if (name === ARCHIVES_SPLIT || (name === "" && stored === undefined)) continue;
@@ -402,10 +397,9 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     if (isKnown || (isAlone && this.#listing.isSingleFile)) return batch;
     // An error is raised when the file is read.
     const order = await this.#checkOrder(file, isAlone).catch(() => undefined);
-    if (!order || (isAlone && !order.unsorted)) return batch;
+    if (!order || (isAlone && order.unsortedUntil === undefined)) return batch;
     file.watermarkMs = this.#lastWatermarkMs(order.first) ?? -Infinity;
-    file.unsortedUntil = order.unsorted?.endAt;
-    this.#countUnsorted(split, order.unsorted?.records ?? 0);
+    file.unsortedUntil = order.unsortedUntil;
     return { ...batch, watermarkMs: file.watermarkMs };
   }
 
@@ -421,20 +415,6 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     } finally {
       await reading?.close();
     }
-  }
-
-  #countUnsorted(name: string, records: number): void {
-    if (this.#unsortedRecords >= WARN_AT_UNSORTED_RECORDS) return;
-    this.#unsortedRecords += records;
-    if (this.#unsortedRecords < WARN_AT_UNSORTED_RECORDS) return;
-    emitWarning(
-      "QUORATE_FILES_UNSORTED",
-      `files such as ${this.#listing.path(name)} are further out of order than the watermark's ` +
-        "bound. Each is read twice, and keeps all windows from its oldest record on in memory " +
-        "until it has been read. Sort the files, raise the bound, or throw from timestampOf for " +
-        "wrong timestamps",
-      { path: this.#listing.path(name) },
-    );
   }
 
   #lastWatermarkMs(records: readonly T[]): number | undefined {

@@ -140,9 +140,8 @@ const DEPENDENCY_RULES: OptionRules<FilesSourceDependencies> = {
  * and neither are later ones of the same log with the same first 4 KiB. All others are read, so a
  * log may be created and rotated several times between two polls or runs.
  *
- * With `copytruncate`, a copy is skipped with the warning `QUORATE_FILES_COPY` until the log is
- * truncated. A source that selects both files and first starts between the copying and the
- * truncation reads both.
+ * With `copytruncate`, a copy is skipped until the log is truncated. A source that selects both
+ * files and first starts between the copying and the truncation reads both.
  *
  * With event time, the source looks ahead in each file, so that reading one file does not make the
  * records of another late. A file that waits for its turn holds the watermark at its first record,

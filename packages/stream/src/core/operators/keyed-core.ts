@@ -1,6 +1,5 @@
 import { messageOf } from "@quorate/runtime/options/internal";
 import { StreamError } from "../../base/stream-error.ts";
-import { warnIfNotMilliseconds } from "../../base/warnings.ts";
 import type { Channel } from "../channels/channel.ts";
 import type { OperatorContext } from "./operator-context.ts";
 import type { Key } from "../state/key-groups.ts";
@@ -57,7 +56,6 @@ export abstract class KeyedCore<K extends Key, Out> {
 
   /** Fires due timers before forwarding the watermark, so that their output is not late. */
   watermark(ms: number): void {
-    if (this.watermarkMs === -Infinity) warnIfNotMilliseconds(this.context.id, ms);
     if (ms === Infinity) this.closed.extend(this.watermarkMs);
     // After rescaling, an input may be behind the operator's restored watermark.
     this.watermarkMs = Math.max(this.watermarkMs, ms);

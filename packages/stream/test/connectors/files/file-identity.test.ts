@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import type { MemoryFileSystem } from "@quorate/runtime/testing";
-import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { filesSink, filesSource, type FilesSourceOptions } from "../../../src/files.ts";
 import { createPipeline, runPipeline } from "../../../src/index.ts";
 import { append, batchesOf, diskWith, Follower, lines, positionsOf, recordsOf } from "./reading.ts";
@@ -11,15 +11,6 @@ import { append, batchesOf, diskWith, Follower, lines, positionsOf, recordsOf } 
 const rows = (prefix: string, count: number): string[] =>
   Array.from({ length: count }, (_, at) => `${prefix} ${at} with some padding`);
 const text = (all: readonly string[]): string => all.map((row) => `${row}\n`).join("");
-
-let warnings: unknown[] = [];
-beforeEach(() => {
-  warnings = [];
-  const spy = vi.spyOn(process, "emitWarning").mockImplementation((_, options) => {
-    warnings.push(Object(options).code);
-  });
-  return () => spy.mockRestore();
-});
 
 /** Returns a function that runs the source from the positions of its previous run. */
 function runs(
@@ -182,7 +173,6 @@ describe("copytruncate", () => {
     await append(disk, "app.log", "new\n");
     await follower.poll(12);
     expect(text(follower.records)).toBe(`${log}${between}new\n`);
-    expect(warnings).toEqual(["QUORATE_FILES_COPY"]);
   });
 
   it("a file that only starts like the log is not a copy", async () => {

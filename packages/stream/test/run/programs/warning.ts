@@ -1,9 +1,8 @@
 import { emitWarning } from "@quorate/runtime/internal";
 import { createPipeline, fromArray, MemorySink, type Pipeline } from "../../../src/index.ts";
 
-/** Causes one warning while it is built, and another in each thread while it runs. */
+/** Causes a warning in each thread while it runs. */
 export default function program(): Pipeline {
-  emitWarning("QUORATE_STREAM_TEST", "built");
   const pipeline = createPipeline();
   pipeline
     .from(fromArray(Array.from({ length: 50 }, (_, at) => `word ${at % 25}`)))

@@ -16,7 +16,6 @@ export interface Table {
 
 interface TableFacts extends Table {
   readonly isTable: boolean;
-  readonly isKeyDeferrable: boolean | null;
   readonly virtualColumn: string | null;
   /** The generated columns, if the server cannot publish them. */
   readonly unpublished: readonly string[];
@@ -66,7 +65,7 @@ export async function checkTables(
   const tables = await sql
     .select<TableFacts[]>(`
     SELECT name, c.oid::int8, "sqlName", relkind IN ('r', 'p') AS "isTable",
-      relkind = 'p' AS "isPartitioned", condeferrable AS "isKeyDeferrable",
+      relkind = 'p' AS "isPartitioned",
       ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = c.oid AND attnum = ANY(conkey)) AS key,
       (SELECT min(attname) FROM pg_attribute
         WHERE attrelid = c.oid AND attgenerated = 'v' AND NOT attisdropped) AS "virtualColumn",
@@ -120,10 +119,6 @@ export async function checkTables(
     for (const column of table.unpublished) {
       const message = `the rows of ${name} do not have the generated column ${column}, which needs PostgreSQL 18. Compute it in the pipeline`;
       warn("QUORATE_STREAM_MISSING_COLUMN", message, { table: name, column });
-    }
-    if (table.isKeyDeferrable) {
-      const message = `the primary key of ${name} is deferrable, so it does not identify a row while a transaction shifts or swaps keys`;
-      warn("QUORATE_STREAM_DEFERRABLE_KEY", message, { table: name });
     }
   }
   const fixes = new Set(tables.flatMap((table) => table.fixes));
