@@ -1,5 +1,5 @@
-import { type FileSystem, FileSystemError } from "@quorate/runtime";
-import { replaceFile } from "@quorate/runtime/internal";
+import type { FileSystem } from "@quorate/runtime";
+import { ifExists, openFile, replaceFile } from "@quorate/runtime/internal";
 
 /** Small parts are combined into writes of up to this size. */
 const CHUNK_BYTES = 2 ** 20;
@@ -15,14 +15,6 @@ export function writeWhole(
   return replaceFile(fileSystem, path, inChunks(parts), options);
 }
 
-/** Reads a whole file. Returns `undefined` if it does not exist. */
-export async function readWhole(
-  fileSystem: FileSystem,
-  path: string,
-): Promise<Uint8Array | undefined> {
-  return (await readPart(fileSystem, path, () => 0))?.bytes;
-}
-
 /**
  * Reads up to `length` bytes, starting at the position that `from` computes from the file's size. A
  * negative position counts as 0. Returns `undefined` if the file does not exist.
@@ -33,33 +25,13 @@ export async function readPart(
   from: (size: number) => number,
   length: number = Infinity,
 ): Promise<{ readonly bytes: Uint8Array; readonly position: number } | undefined> {
-  try {
-    const file = await fileSystem.open(path);
-    try {
-      const size = await file.size();
-      const position = Math.max(0, from(size));
-      const bytes = new Uint8Array(Math.max(0, Math.min(length, size - position)));
-      const read = await file.read(bytes, position);
-      return { bytes: bytes.subarray(0, read), position };
-    } finally {
-      await file.close();
-    }
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  }
-}
-
-export async function removeIfExists(fileSystem: FileSystem, path: string): Promise<void> {
-  try {
-    await fileSystem.remove(path);
-  } catch (error) {
-    if (!isNotFound(error)) throw error;
-  }
-}
-
-function isNotFound(error: unknown): boolean {
-  return error instanceof FileSystemError && error.code === "not-found";
+  await using file = await ifExists(openFile(fileSystem, path));
+  if (!file) return undefined;
+  const size = await file.size();
+  const position = Math.max(0, from(size));
+  const bytes = new Uint8Array(Math.max(0, Math.min(length, size - position)));
+  const read = await file.read(bytes, position);
+  return { bytes: bytes.subarray(0, read), position };
 }
 
 /** Concatenates small parts, and passes large ones through without copying. */

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { type FileSystem, FileSystemError, systemFileSystem } from "@quorate/runtime";
-import { rejectEncrypted } from "@quorate/runtime/internal";
+import { ifExists, readFile, rejectEncrypted } from "@quorate/runtime/internal";
 import { lockDataDirectory } from "@quorate/runtime/directory-lock/internal";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { StateCodec, StoredLayer } from "../core/state/layer.ts";
@@ -8,7 +8,7 @@ import { StreamError, validate } from "../base/stream-error.ts";
 import { v8Codec } from "./v8-codec.ts";
 import type { Checkpoint, StoredCheckpoint } from "./checkpoint.ts";
 import type { CheckpointStore, NewCheckpoint, SavedCheckpoint } from "./checkpoint-store.ts";
-import { readWhole, removeIfExists, UNFINISHED, writeWhole } from "./durable-files.ts";
+import { UNFINISHED, writeWhole } from "./durable-files.ts";
 import { encodeLayer, isWhole, openLayer } from "./layer-file.ts";
 import { mergeLayers } from "./merge-keyed.ts";
 import { MAX_LAYERS, mergeFrom } from "./merge-rule.ts";
@@ -227,7 +227,9 @@ class FileCheckpoints implements CheckpointStore {
   }
 
   async #readManifest(id: number): Promise<Manifest | undefined> {
-    const bytes = await readWhole(this.#options.fileSystem, this.#path(nameOf(MANIFEST, id)));
+    const bytes = await ifExists(
+      readFile(this.#options.fileSystem, this.#path(nameOf(MANIFEST, id))),
+    );
     if (bytes) rejectEncrypted(this.#path(nameOf(MANIFEST, id)), bytes);
     return bytes && decodeManifest(bytes, this.#options.codec);
   }
@@ -288,7 +290,7 @@ class FileCheckpoints implements CheckpointStore {
     for (const name of names.toSorted((a, b) => order(a) - order(b))) {
       if (!OWN_FILE.test(name) || needed.has(name) || name === nameOf(COMMITTING, newestCommit))
         continue;
-      await removeIfExists(fileSystem, this.#path(name));
+      await ifExists(fileSystem.remove(this.#path(name)));
     }
   }
 

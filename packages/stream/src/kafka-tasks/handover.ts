@@ -108,9 +108,8 @@ export class Handover {
       if (owner === undefined) continue;
       this.#track(change, partition);
       if (owner === partition) continue;
-      const rows = byOwner.get(owner) ?? [];
+      const rows = byOwner.getOrInsert(owner, []);
       rows.push({ ...change, key: `row/${partition}/${change.key}` });
-      byOwner.set(owner, rows);
     }
     for (const [owner, rows] of byOwner) {
       await new ChangelogWriter(repartition, owner).send(producer, rows);

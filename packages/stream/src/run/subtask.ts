@@ -353,7 +353,7 @@ export function transactionsOf(
   const all = new Map<string, unknown[]>();
   for (const { transactions } of parts) {
     for (const [id, transaction] of transactions) {
-      all.set(id, [...(all.get(id) ?? []), transaction]);
+      all.getOrInsert(id, []).push(transaction);
     }
   }
   return all;

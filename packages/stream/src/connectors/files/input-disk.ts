@@ -1,9 +1,9 @@
+import { isUtf8 } from "node:buffer";
 import { lstat, open, readdir, realpath, stat } from "node:fs/promises";
 import { dirname, relative, sep } from "node:path";
 import { crc32 } from "node:zlib";
 import { type File, type FileSystem, FileSystemError, systemFileSystem } from "@quorate/runtime";
 import { fileSystemError } from "@quorate/runtime/internal";
-import { decodeName, encodePath } from "./file-names.ts";
 
 export type InputFile = Pick<File, "read" | "size" | "close">;
 
@@ -34,6 +34,9 @@ const MAX_CONCURRENT_STATS = 64;
 
 /** Number of leading bytes that stand in for the modification time, which `FileSystem` lacks. */
 const VERSION_BYTES = 4_096;
+
+/** A byte that `decodeName` has escaped. */
+const ESCAPED_BYTE = /\ufffdx([89A-F][0-9A-F])/;
 
 /**
  * Adapts a file system. The real one is accessed directly, because `FileSystem.open` needs write
@@ -144,4 +147,25 @@ async function ifExists<R>(operation: Promise<R>): Promise<R | undefined> {
     if (error.code === "not-found" || code === "EISDIR" || code === "ENOTDIR") return undefined;
     throw error;
   }
+}
+
+/**
+ * Decodes a file name. If it is not UTF-8, each byte above 127 becomes U+FFFD, `x` and two
+ * hexadecimal digits. Node's own decoding would drop these bytes, so the file could not be opened.
+ */
+function decodeName(name: Buffer): string {
+  if (isUtf8(name)) return name.toString();
+  return name
+    .toString("latin1")
+    .replaceAll(
+      /[\x80-\xff]/g,
+      (byte) => `\ufffdx${byte.charCodeAt(0).toString(16).toUpperCase()}`,
+    );
+}
+
+/** Restores the bytes of a path that contains names from `decodeName`. */
+function encodePath(path: string): string | Buffer {
+  const parts = path.split(ESCAPED_BYTE);
+  if (parts.length === 1) return path;
+  return Buffer.concat(parts.map((part, at) => Buffer.from(part, at % 2 === 0 ? "utf8" : "hex")));
 }

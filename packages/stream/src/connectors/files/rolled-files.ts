@@ -1,4 +1,5 @@
-import { type FileSystem, FileSystemError } from "@quorate/runtime";
+import type { FileSystem } from "@quorate/runtime";
+import { ifExists, openFile } from "@quorate/runtime/internal";
 import { StreamError } from "../../base/stream-error.ts";
 import { type OutputName, parseOutputName, sinkTag } from "./output-names.ts";
 
@@ -100,15 +101,8 @@ export class RolledFiles {
   }
 
   async #size(name: string): Promise<number | undefined> {
-    try {
-      const file = await this.#fileSystem.open(this.path(name));
-      const size = await file.size();
-      await file.close();
-      return size;
-    } catch (error) {
-      if (error instanceof FileSystemError && error.code === "not-found") return undefined;
-      throw error;
-    }
+    await using file = await ifExists(openFile(this.#fileSystem, this.path(name)));
+    return await file?.size();
   }
 
   #lost({ hidden, bytes }: WrittenFile, size: number | undefined): StreamError {

@@ -62,8 +62,7 @@ export function offsetsByTopic(
 ): OffsetsOfTopic[] {
   const topics = new Map<string, OffsetsOfTopic>();
   for (const [{ topic, partition }, offset] of offsets) {
-    let entry = topics.get(topic);
-    if (!entry) topics.set(topic, (entry = { name: topic, partitions: [] }));
+    const entry = topics.getOrInsert(topic, { name: topic, partitions: [] });
     entry.partitions.push({
       partitionIndex: partition,
       committedOffset: BigInt(offset),

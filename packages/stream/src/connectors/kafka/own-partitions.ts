@@ -65,10 +65,8 @@ export class OwnPartitions {
   async #partitionsOf(topic: string): Promise<readonly number[]> {
     const { partitions } = this.#options;
     const count = await this.#client.partitionCount(topic, "fresh");
-    if (!this.#initialCounts.has(topic)) {
-      const stored = this.#context.positions.get(topic) as number | undefined;
-      this.#initialCounts.set(topic, stored ?? count);
-    }
+    const stored = this.#context.positions.get(topic) as number | undefined;
+    this.#initialCounts.getOrInsert(topic, stored ?? count);
     return partitions ?? Array.from({ length: count }, (_, partition) => partition);
   }
 

@@ -118,9 +118,7 @@ export class PartitionReader {
       const leader = await this.#client.retrying(`find the leader of ${topic}/${partition}`, () =>
         this.#client.leaderOf(topic, partition),
       );
-      const cursors = byLeader.get(leader);
-      if (cursors) cursors.push(cursor);
-      else byLeader.set(leader, [cursor]);
+      byLeader.getOrInsert(leader, []).push(cursor);
     }
     for (const [node, cursors] of byLeader) {
       if (this.#inFlight.has(node)) continue;
@@ -215,9 +213,7 @@ export class PartitionReader {
     for (const cursor of cursors) {
       if ((await this.#client.leaderOf(cursor.topic, cursor.partition)) !== node) continue;
       const { id } = await this.#client.topic(cursor.topic);
-      const topicCursors = byTopic.get(id);
-      if (topicCursors) topicCursors.push(cursor);
-      else byTopic.set(id, [cursor]);
+      byTopic.getOrInsert(id, []).push(cursor);
     }
     return byTopic;
   }

@@ -134,7 +134,7 @@ export class Producer {
     const byTopic = new Map<string, number[]>();
     for (const { topic, partition } of batches) {
       if (this.#partitions.has(`${topic}/${partition}`)) continue;
-      byTopic.set(topic, [...(byTopic.get(topic) ?? []), partition]);
+      byTopic.getOrInsert(topic, []).push(partition);
     }
     if (byTopic.size === 0) return;
     const topics = Array.from(byTopic, ([name, partitions]) => ({ name, partitions }));
@@ -163,7 +163,7 @@ export class Producer {
       const byLeader = new Map<number, PartitionBatch[]>();
       for (const batch of unsent) {
         const leader = await this.#client.leaderOf(batch.topic, batch.partition);
-        byLeader.set(leader, [...(byLeader.get(leader) ?? []), batch]);
+        byLeader.getOrInsert(leader, []).push(batch);
       }
       // Wait for all requests, so that a retry never repeats a batch that is still in flight.
       const requests = await Promise.allSettled(
@@ -242,8 +242,7 @@ function byPartition(records: readonly OutgoingRecord[]): readonly PartitionBatc
     const { topic, partition } = record;
     if (batch?.topic !== topic || batch.partition !== partition) {
       const split = `${topic}/${partition}`;
-      batch = batches.get(split) ?? { topic, partition, records: [] };
-      batches.set(split, batch);
+      batch = batches.getOrInsert(split, { topic, partition, records: [] });
     }
     batch.records.push(record);
   }

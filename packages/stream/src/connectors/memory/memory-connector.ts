@@ -42,22 +42,11 @@ export function fromArray<T>(values: readonly T[], options: FromArrayOptions<T> 
   const { batchSize = 1024, splits } = validate.options("fromArray", options, RULES);
   return {
     open: ({ subtask, subtasks, positions }: SourceContext) => {
-      const all = splits ? bySplit(values, splits) : new Map([["", values]]);
+      const all = splits ? Map.groupBy(values, (value) => splits(value)) : new Map([["", values]]);
       const assigned = [...all].filter((_, at) => at % subtasks === subtask);
       return readRoundRobin(assigned, positions, batchSize);
     },
   };
-}
-
-function bySplit<T>(values: readonly T[], splitOf: (value: T) => string): Map<string, T[]> {
-  const splits = new Map<string, T[]>();
-  for (const value of values) {
-    const split = splitOf(value);
-    const group = splits.get(split);
-    if (group) group.push(value);
-    else splits.set(split, [value]);
-  }
-  return splits;
 }
 
 function* readRoundRobin<T>(
@@ -116,7 +105,7 @@ export class MemorySink<T> implements Sink<T> {
       prepare: (checkpointId) => {
         if (open.length === 0) return undefined;
         const transaction = `${checkpointId}/${subtask}`;
-        this.#prepared.set(id, (this.#prepared.get(id) ?? new Map()).set(transaction, open));
+        this.#prepared.getOrInsert(id, new Map()).set(transaction, open);
         open = [];
         return transaction;
       },

@@ -23,7 +23,6 @@ import {
   type ResumePosition,
   startPosition,
 } from "../reconnect/resume-position.ts";
-import { keepAlive } from "./keep-alive.ts";
 import { clockOf } from "../shared/dependencies.ts";
 
 /** A text message as a string, or a binary message as a `Buffer`. */
@@ -226,4 +225,27 @@ function translateError(error: unknown, url: string, maxPayload: number): unknow
   if ((error as NodeJS.ErrnoException).code !== "WS_ERR_UNSUPPORTED_MESSAGE_LENGTH") return error;
   const text = `${url}: a message exceeds maxPayload (${maxPayload} bytes)`;
   return new StreamError("invalid-record", text, { cause: error });
+}
+
+/**
+ * Pings every `pingMs`, and terminates a socket that has not opened or has received nothing by the
+ * next ping. A paused socket cannot receive, so it is exempt. Returns a function that stops this.
+ */
+function keepAlive(socket: WebSocket, pingMs: number, clock: Clock): () => void {
+  let hasReceived = false;
+  const onReceived = (): void => void (hasReceived = true);
+  for (const event of ["open", "pong", "ping", "message"]) socket.on(event, onReceived);
+  const ping = (): void => {
+    if (socket.isPaused) hasReceived = true;
+    else if (hasReceived) {
+      hasReceived = false;
+      if (socket.readyState === socket.OPEN) socket.ping();
+    } else {
+      socket.terminate();
+      return;
+    }
+    timer = clock.setTimer(pingMs, ping);
+  };
+  let timer = clock.setTimer(pingMs, ping);
+  return () => timer.cancel();
 }

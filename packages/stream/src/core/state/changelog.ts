@@ -110,9 +110,7 @@ export function layersOf(changes: Iterable<Change>, codec: StateCodec): readonly
       continue;
     }
     const row = decodeChange(value, codec);
-    const of = rows.get(id);
-    if (of) of.push(row);
-    else rows.set(id, [row]);
+    rows.getOrInsert(id, []).push(row);
   }
   const layers: Map<string, OperatorLayer>[] = [];
   for (const [id, own] of owns) {
@@ -160,9 +158,7 @@ export function rowsByOperator(
     if (kind === OWN) continue;
     const row = { key: parseKey(kind, name), ...(part !== undefined && { part }) };
     const chunk = value ?? codec.encode({ row, names: [] });
-    const of = chunks.get(id);
-    if (of) of.push(chunk);
-    else chunks.set(id, [chunk]);
+    chunks.getOrInsert(id, []).push(chunk);
   }
   return new Map([...chunks].map(([id, of]) => [id, joinChunks(of)]));
 }
@@ -177,13 +173,7 @@ function operatorLayers(
   own: Uint8Array,
   codec: StateCodec,
 ): readonly OperatorLayer[] {
-  const byForm = new Map<string, ChangedRow[]>();
-  for (const row of rows) {
-    const form = JSON.stringify([row.names, row.versions]);
-    const of = byForm.get(form);
-    if (of) of.push(row);
-    else byForm.set(form, [row]);
-  }
+  const byForm = Map.groupBy(rows, ({ names, versions }) => JSON.stringify([names, versions]));
   const layers = [...byForm.values()].map((of): OperatorLayer => {
     const { names, versions = {} } = of[0] as ChangedRow;
     const state: OwnState = { names, versions, watermarkMs: -Infinity };

@@ -12,9 +12,7 @@ export class LatestRows {
       this.#rows.set(key, row);
       return;
     }
-    const parts = this.#parts.get(key);
-    if (parts) parts.set(part, row);
-    else this.#parts.set(key, new Map([[part, row]]));
+    this.#parts.getOrInsertComputed(key, () => new Map()).set(part, row);
   }
 
   /** Returns the parts of a key that were not deleted. */

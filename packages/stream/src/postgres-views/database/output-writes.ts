@@ -101,12 +101,9 @@ function byNullColumns(table: OutputTable, bag: Bag): Iterable<readonly Change[]
     // A removed and an added row with the same key become one update to the added row.
     byKey.set(key, other ? { row: (change.weight > 0 ? change : other).row, weight: 0 } : change);
   }
-  const groups = new Map<string, Change[]>();
-  for (const change of byKey.values()) {
-    const nulls = table.key.map((name) => change.row[name] === null).join();
-    if (!groups.has(nulls)) groups.set(nulls, []);
-    groups.get(nulls)!.push(change);
-  }
+  const groups = Map.groupBy(byKey.values(), ({ row }) =>
+    table.key.map((name) => row[name] === null).join(),
+  );
   return groups.values();
 }
 

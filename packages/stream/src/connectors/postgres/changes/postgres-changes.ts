@@ -161,15 +161,11 @@ export async function dropPostgresSlot(
   validate.argument("pool", pool, POOL);
   validate.argument("slot", slot, SLOT_NAME);
   const checked = validate.options("dropPostgresSlot", options, { timeoutMs: TIMEOUT });
-  const session = new Session(pool, "dropPostgresSlot");
-  try {
-    await session.connect();
-    await lockSlot(session, slot, checked.timeoutMs ?? DEFAULT_TIMEOUT_MS);
-    const existed = await dropSlot(session, slot);
-    await unmarkSlot(session, slot);
-    await unpublish(session, slot);
-    return existed;
-  } finally {
-    session.close();
-  }
+  using session = new Session(pool, "dropPostgresSlot");
+  await session.connect();
+  await lockSlot(session, slot, checked.timeoutMs ?? DEFAULT_TIMEOUT_MS);
+  const existed = await dropSlot(session, slot);
+  await unmarkSlot(session, slot);
+  await unpublish(session, slot);
+  return existed;
 }

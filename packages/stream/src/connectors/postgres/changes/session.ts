@@ -229,4 +229,8 @@ export class Session {
   close(): void {
     this.fail(new Error("the connection was closed"));
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }
