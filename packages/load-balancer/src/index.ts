@@ -53,7 +53,6 @@ export type {
   OutlierOptions,
   RateOptions,
 } from "./core/outlier-detector.ts";
-export { PhiAccrualDetector, type PhiAccrualOptions } from "./core/phi-accrual.ts";
 export type { HealthCheck, HealthCheckOptions } from "./health/health-check.ts";
 export { tcpCheck } from "./health/tcp-check.ts";
 export { httpCheck, type HttpCheckOptions } from "./health/http-check.ts";

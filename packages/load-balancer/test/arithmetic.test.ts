@@ -3,7 +3,6 @@ import { describe, expect, it } from "vitest";
 import { CircuitBreaker } from "../src/core/circuit-breaker.ts";
 import { Gradient2 } from "../src/core/gradient2.ts";
 import { OutlierDetector, type OutlierOptions } from "../src/core/outlier-detector.ts";
-import { PhiAccrualDetector } from "../src/core/phi-accrual.ts";
 import { priorityLoads } from "../src/core/priority-loads.ts";
 import { RetryBudget } from "../src/core/retry-budget.ts";
 import { slowStartFactor } from "../src/core/slow-start.ts";
@@ -230,25 +229,6 @@ describe("golden: Envoy's outlier ejection", () => {
     }
     outliers.tick(10_000);
     expect(log).toEqual(["2 until 40000", "3 until 40000"]);
-  });
-});
-
-describe("phi accrual", () => {
-  it("phi grows with silence, and is small as long as heartbeats come as usual", () => {
-    const phi = new PhiAccrualDetector({ minDeviationMs: 10 });
-    expect(phi.phi(5)).toBe(0);
-    for (let at = 0; at <= 200; at++) phi.heartbeat(at * 100 + (at % 2) * 5);
-    const values = [50, 100, 130, 160, 200, 300].map((ms) => phi.phi(20_000 + ms));
-    expect(values).toEqual(values.toSorted((a, b) => a - b));
-    expect(values[0]).toBeLessThan(0.01);
-    expect(values[1]).toBeCloseTo(0.3, 1);
-    expect(values[4]).toBeGreaterThan(8);
-  });
-
-  it("phi 1 is one in ten: 1.28 deviations above the mean (normal quantile)", () => {
-    const phi = new PhiAccrualDetector({ minDeviationMs: 100, windowSize: 10 });
-    for (let at = 0; at <= 20; at++) phi.heartbeat(at * 1_000);
-    expect(phi.phi(20_000 + 1_000 + 128.2)).toBeCloseTo(1, 1);
   });
 });
 

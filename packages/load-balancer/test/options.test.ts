@@ -1,12 +1,6 @@
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
-import {
-  createLoadBalancer,
-  httpCheck,
-  type LoadBalancerOptions,
-  PhiAccrualDetector,
-  SUCCESS,
-} from "../src/index.ts";
+import { createLoadBalancer, httpCheck, type LoadBalancerOptions, SUCCESS } from "../src/index.ts";
 import { SCENARIOS, simulate } from "../src/simulation/index.ts";
 
 const check = async (): Promise<void> => undefined;
@@ -116,9 +110,8 @@ describe("arguments", () => {
     },
   );
 
-  it("httpCheck, PhiAccrualDetector and simulate validate their options", () => {
+  it("httpCheck and simulate validate their options", () => {
     expect(() => httpCheck("/health" as never)).toThrow(invalid("takes an options object"));
-    expect(() => new PhiAccrualDetector({ windowSize: 0 })).toThrow(invalid("windowSize"));
     const scenario = { ...SCENARIOS[0](1), durationMs: Number.NaN };
     expect(() => simulate(scenario, "oracle")).toThrow(invalid("durationMs"));
     expect(() => simulate(SCENARIOS[0](1), "adaptive" as never)).toThrow(invalid("policyOf"));

@@ -2,7 +2,7 @@ import { createServer } from "node:http";
 import { expect, it } from "vitest";
 import { resolveEndpoints } from "../src/dns/index.ts";
 import { createProxyHandler, fastifyProxy, routeUpgrades } from "../src/http/index.ts";
-import { createLoadBalancer, httpCheck, PhiAccrualDetector } from "../src/index.ts";
+import { createLoadBalancer, httpCheck } from "../src/index.ts";
 import { policyOf, SCENARIOS, simulate } from "../src/simulation/index.ts";
 import { balance, createBalancedDispatcher } from "../src/undici/index.ts";
 
@@ -25,7 +25,6 @@ it.each<[string, () => unknown]>([
   ["execute's context", () => create().execute(nothing, { context: typo })],
   ["onChange", () => create().onChange(() => {}, typo)],
   ["httpCheck", () => httpCheck(typo)],
-  ["PhiAccrualDetector", () => new PhiAccrualDetector(typo)],
   ["resolveEndpoints", () => resolveEndpoints(plus({ name: "localhost", port: 80 }))],
   ["createProxyHandler", () => createProxyHandler(create(), typo)],
   ["affinity", () => createProxyHandler(create(), { affinity: plus({ cookie: "id" }) })],
