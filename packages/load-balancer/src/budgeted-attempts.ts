@@ -18,6 +18,7 @@ const MAX_BACKOFF_MS = 60_000;
 const CRASH_INTERVAL_MS = 10_000;
 /** Number of latency samples that hedging needs. */
 const MIN_HEDGE_SAMPLES = 20;
+const MIN_HEDGE_DELAY_MS = 1;
 /** The samples are discarded at this count, so that the percentile follows recent latency. */
 const MAX_HEDGE_SAMPLES = 10_000;
 
@@ -103,8 +104,8 @@ export class BudgetedAttempts implements AttemptControl {
 
   hedgeDelayMs(): number | undefined {
     if (this.#hedge === undefined || this.#latencies.count < MIN_HEDGE_SAMPLES) return undefined;
-    const { percentile = 95, minDelayMs = 1 } = this.#hedge;
-    return Math.max(minDelayMs, this.#latencies.percentileMs(percentile));
+    const { percentile = 95 } = this.#hedge;
+    return Math.max(MIN_HEDGE_DELAY_MS, this.#latencies.percentileMs(percentile));
   }
 
   /** A request is hedged at most once, and not after it has been retried. */

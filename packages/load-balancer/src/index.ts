@@ -35,24 +35,13 @@ export type {
   PendingOptions,
   RetryOptions,
 } from "./options.ts";
-export type {
-  LatencyPolicyOptions,
-  LeastRequestsOptions,
-  PolicyName,
-  PolicyOptions,
-} from "./core/policy-options.ts";
-export type { AdaptiveOptions } from "./core/policies/adaptive.ts";
-export type { PrequalOptions } from "./core/policies/prequal.ts";
+export type { PolicyName, PolicyOptions } from "./core/policy-options.ts";
 export type { Probe, ProbeResponse } from "./probes.ts";
 export type { SlowStartOptions } from "./core/slow-start.ts";
 export type { CircuitBreakerOptions, CircuitState } from "./core/circuit-breaker.ts";
 export type { Gradient2Options } from "./core/gradient2.ts";
 export type { RetryBudgetOptions } from "./core/retry-budget.ts";
-export type {
-  FailurePercentageOptions,
-  OutlierOptions,
-  RateOptions,
-} from "./core/outlier-detector.ts";
+export type { OutlierOptions } from "./core/outlier-detector.ts";
 export type { HealthCheck, HealthCheckOptions } from "./health/health-check.ts";
 export { tcpCheck } from "./health/tcp-check.ts";
 export { httpCheck, type HttpCheckOptions } from "./health/http-check.ts";

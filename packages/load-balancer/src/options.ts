@@ -40,8 +40,6 @@ export interface RetryOptions {
 export interface HedgeOptions {
   /** Hedge after this percentile of recent latencies, between 0 and 100 exclusive. @default 95 */
   readonly percentile?: number;
-  /** Minimum delay before a hedge, in ms. @default 1 */
-  readonly minDelayMs?: number;
 }
 
 /** A fixed or adaptive limit on the requests in flight to all endpoints together. */

@@ -7,11 +7,7 @@ import {
 } from "@quorate/runtime/options/internal";
 import type { CircuitBreakerOptions } from "./core/circuit-breaker.ts";
 import type { Gradient2Options } from "./core/gradient2.ts";
-import type {
-  FailurePercentageOptions,
-  OutlierOptions,
-  RateOptions,
-} from "./core/outlier-detector.ts";
+import type { OutlierOptions } from "./core/outlier-detector.ts";
 import { POLICY_NAMES, type PolicyName, type PolicyOptions } from "./core/policy-options.ts";
 import type { RetryBudgetOptions } from "./core/retry-budget.ts";
 import type { SlowStartOptions } from "./core/slow-start.ts";
@@ -60,18 +56,7 @@ export const OUTLIER_DETECTION: Rule = optionsOrFalse<OutlierOptions>({
   intervalMs: PERIOD,
   baseEjectionMs: PERIOD,
   unavailableEjectionMs: PERIOD,
-  maxEjectionMs: PERIOD,
   maxEjectionPercent: PERCENT,
-  successRate: optionsOrFalse<RateOptions>({
-    stdevFactor: between(0, 1e6),
-    minimumHosts: COUNT,
-    requestVolume: COUNT,
-  }),
-  failurePercentage: optionsOrFalse<FailurePercentageOptions>({
-    thresholdPercent: PERCENT,
-    minimumHosts: COUNT,
-    requestVolume: COUNT,
-  }),
 });
 
 const RULES: OptionRules<LoadBalancerOptions> = {
@@ -82,11 +67,7 @@ const RULES: OptionRules<LoadBalancerOptions> = {
     }),
   ),
   policy: is.anything,
-  slowStart: is.options<SlowStartOptions>({
-    windowMs: required(PERIOD),
-    aggression: between(0.01, 100),
-    minWeightPercent: between(0.1, 100),
-  }),
+  slowStart: is.options<SlowStartOptions>({ windowMs: required(PERIOD) }),
   localZone: is.string,
   panicThresholdPercent: PERCENT,
   overprovisioningFactor: between(1, 100),
@@ -94,7 +75,6 @@ const RULES: OptionRules<LoadBalancerOptions> = {
     check: required(is.function),
     intervalMs: PERIOD,
     timeoutMs: PERIOD,
-    jitterPercent: between(0, 1_000),
     unhealthyThreshold: COUNT,
     healthyThreshold: COUNT,
   }),
@@ -110,41 +90,23 @@ const RULES: OptionRules<LoadBalancerOptions> = {
       windowMs: between(10, DAY_MS),
     }),
   }),
-  hedge: is.options<HedgeOptions>({ percentile: between(0.001, 99.999), minDelayMs: DELAY }),
+  hedge: is.options<HedgeOptions>({ percentile: between(0.001, 99.999) }),
   concurrency: is.options<{ limit?: number; adaptive?: Gradient2Options }>({
     limit: COUNT,
     adaptive: is.options<Gradient2Options>({
       initialLimit: COUNT,
       minLimit: COUNT,
       maxLimit: COUNT,
-      queueSize: between(0, MAX_COUNT),
-      smoothing: between(0.001, 1),
-      longWindow: COUNT,
-      tolerance: between(1, 1_000),
     }),
   }),
   pending: is.options<PendingOptions>({ max: between(0, MAX_COUNT), timeoutMs: DELAY }),
   shedAbove: is.arrayOf(between(0, 1)),
 };
 
-const LATENCY_RULES = { decayMs: between(1, HOUR_MS) };
-
 /** The options of the policies that have any. */
 const POLICY_RULES: Partial<Record<PolicyName, Record<string, Rule>>> = {
-  adaptive: { ...LATENCY_RULES, forgetMs: between(1, HOUR_MS) },
-  "peak-ewma": LATENCY_RULES,
-  "least-response-time": LATENCY_RULES,
-  "least-requests": { bias: between(0, 10) },
-  "two-choices": { bias: between(0, 10) },
+  adaptive: { forgetMs: between(1, HOUR_MS) },
   "bounded-load": { loadFactor: between(1.000_001, 1e6) },
-  prequal: {
-    probesPerPick: between(0.01, 100),
-    removalsPerPick: between(0, 100),
-    poolSize: is.integer({ min: 2, max: 1_024 }),
-    maxAgeMs: between(1, HOUR_MS),
-    hotQuantile: between(0, 1),
-    delta: between(0, 1e3),
-  },
 };
 
 /** `RequestInit.signal` may be null, and callers pass it on. */

@@ -113,11 +113,10 @@ describe("golden: Envoy's priority levels, factor 1.4", () => {
 });
 
 describe("slow start", () => {
-  it("golden: max(10 %, (max(t, 1 s) / window)^(1 / aggression))", () => {
+  it("golden: max(10 %, max(t, 1 s) / window)", () => {
     expect(slowStartFactor({ windowMs: 60_000 }, 0)).toBe(0.1);
     expect(slowStartFactor({ windowMs: 60_000 }, 30_000)).toBe(0.5);
-    expect(slowStartFactor({ windowMs: 60_000, aggression: 2 }, 15_000)).toBe(0.5);
-    expect(slowStartFactor({ windowMs: 60_000, minWeightPercent: 0 }, 0)).toBeCloseTo(1 / 60);
+    expect(slowStartFactor({ windowMs: 5_000 }, 0)).toBe(0.2);
     expect(slowStartFactor({ windowMs: 60_000 }, 60_000)).toBe(1);
   });
 });
@@ -146,7 +145,7 @@ function record(outliers: OutlierDetector, slot: number, failed: boolean): void 
 
 describe("golden: Envoy's outlier ejection", () => {
   it("success rates 100, 100, 100, 100, 50: mean 90, deviation 20, threshold 52 at factor 1900", () => {
-    expect(successRateThreshold([100, 100, 100, 100, 50], 1_900)).toEqual({
+    expect(successRateThreshold([100, 100, 100, 100, 50])).toEqual({
       mean: 90,
       deviation: 20,
       threshold: 52,
@@ -216,20 +215,6 @@ describe("golden: Envoy's outlier ejection", () => {
     }
     expect(log).toHaveLength(2);
   });
-
-  it("failure percentage: at 85 % or more of 50 requests", () => {
-    const options = {
-      consecutiveErrors: 1_000,
-      successRate: false,
-      failurePercentage: {},
-    } as const;
-    const { detector: outliers, log } = detector({ ...options, maxEjectionPercent: 100 }, 5);
-    for (let slot = 0; slot < 5; slot++) {
-      for (let at = 0; at < 100; at++) record(outliers, slot, at < [0, 84, 85, 100, 0][slot]!);
-    }
-    outliers.tick(10_000);
-    expect(log).toEqual(["2 until 40000", "3 until 40000"]);
-  });
 });
 
 describe("retry budget", () => {
@@ -291,7 +276,7 @@ describe("circuit breaker", () => {
 
 describe("gradient2", () => {
   it("golden (Netflix): limit·g + 4 smoothed by 0.2; unchanged while under half of it is used", () => {
-    const limit = new Gradient2({ initialLimit: 100, minLimit: 1, tolerance: 1 });
+    const limit = new Gradient2({ initialLimit: 100, minLimit: 1 });
     limit.sample(10, 49);
     expect(limit.limit).toBe(100);
     limit.sample(10, 50);

@@ -13,6 +13,7 @@ import {
   SUCCESS,
 } from "../src/index.ts";
 import { POLICY_NAMES } from "../src/core/policy-options.ts";
+import { fixedRandom } from "./fixed-random.ts";
 
 const FAILURE: Outcome = { kind: "failure", reason: "status", status: 500 };
 
@@ -23,9 +24,9 @@ function endpoint(id: string, more: Partial<Endpoint> = {}): Endpoint {
 function setUp(
   endpoints: LoadBalancerOptions["endpoints"],
   options: Partial<LoadBalancerOptions> = {},
+  random = seededRandom(7),
 ): { balancer: LoadBalancer; clock: VirtualClock; events: HealthEvent[] } {
   const clock = new VirtualClock();
-  const random = seededRandom(7);
   const balancer = createLoadBalancer({ endpoints, ...options }, { clock, random });
   const events: HealthEvent[] = [];
   balancer.onChange((event) => void events.push(event));
@@ -242,9 +243,8 @@ describe("health", () => {
       checks++;
       if (sick.has(id)) throw new Error("sick");
     };
-    const { balancer, clock, events } = setUp(fleet, {
-      healthCheck: { check, intervalMs: 1_000, jitterPercent: 0 },
-    });
+    const healthCheck = { check, intervalMs: 1_000 };
+    const { balancer, clock, events } = setUp(fleet, { healthCheck }, fixedRandom(0));
     await balancer.start();
     sick.add("e1");
     await clock.advance(2_000);

@@ -57,9 +57,10 @@ it.each(["round-robin", "random"])("%s follows weights", (policy) => {
 });
 
 it("prequal counts requests in flight relative to weight", () => {
-  const harness = new PolicyHarness({ kind: "prequal", hotQuantile: 0 }, [100, 400, 400]);
+  const harness = new PolicyHarness({ kind: "prequal" }, [100, 400, 400]);
   harness.pick(0);
-  harness.policy.probed!(2, 0, 0, 5);
+  // Idle responses make the next two hot, so that they are compared by their load.
+  for (let probe = 0; probe < 13; probe++) harness.policy.probed!(2, 0, 0, 5);
   harness.use([0, 1]);
   harness.policy.probed!(0, 0, 3, 5);
   harness.policy.probed!(1, 0, 6, 5);
@@ -91,7 +92,7 @@ it.each([
 it.each([
   { concurrency: { limit: 5 }, pending: { max: 5 }, shedAbove: [1], hedge: {} },
   { slowStart: { windowMs: 1_000 }, policy: "maglev" },
-  { outlierDetection: { maxEjectionPercent: 0, successRate: false } },
+  { outlierDetection: { maxEjectionPercent: 0 } },
 ])("options that work together are accepted (%#)", (options) => {
   expect(() => create(options)).not.toThrow();
 });

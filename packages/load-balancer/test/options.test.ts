@@ -18,27 +18,22 @@ const INVALID: readonly (readonly [name: string, options: object])[] = [
   ["slowStart.windowMs", { slowStart: {} }],
   ["healthCheck", { healthCheck: check }],
   ["healthCheck.check", { healthCheck: {} }],
-  ["healthCheck.jitterPercent", { healthCheck: { check, jitterPercent: -1 } }],
   ["healthCheck.unhealthyThreshold", { healthCheck: { check, unhealthyThreshold: 0 } }],
   ["outlierDetection.consecutiveErrors", { outlierDetection: { consecutiveErrors: 0 } }],
   ["outlierDetection.intervalMs", { outlierDetection: { intervalMs: Number.NaN } }],
-  ["successRate.minimumHosts", { outlierDetection: { successRate: { minimumHosts: 0 } } }],
   ["circuitBreaker.failures", { circuitBreaker: { failures: 0 } }],
   ["retry", { retry: 3 }],
   ["retry.maxAttempts", { retry: { maxAttempts: 0 } }],
   ["retry.maxFailovers", { retry: { maxFailovers: "3" } }],
   ["retry.budget.minPerSecond", { retry: { budget: { minPerSecond: -1 } } }],
   ["hedge.percentile", { hedge: { percentile: 100 } }],
-  ["hedge.minDelayMs", { hedge: { minDelayMs: -1 } }],
   ["concurrency", { concurrency: 10 }],
   ["concurrency.limit", { concurrency: { limit: 0 } }],
-  ["concurrency.adaptive.tolerance", { concurrency: { adaptive: { tolerance: 0.5 } } }],
+  ["concurrency.adaptive.maxLimit", { concurrency: { adaptive: { maxLimit: 0 } } }],
   ["pending.max", { pending: { max: Infinity } }],
   ["shedAbove[1]", { shedAbove: [1, 1.1] }],
   ["policy", { policy: "best" }],
   ["policy.kind", { policy: {} }],
-  ["policy.bias", { policy: { kind: "least-requests", bias: -1 } }],
-  ["policy.decayMs", { policy: { kind: "peak-ewma", decayMs: 0 } }],
   ["policy.loadFactor", { policy: { kind: "bounded-load", loadFactor: 1 } }],
   ["endpoints", { endpoints: undefined }],
   ["endpoints[0]", { endpoints: ["127.0.0.1:80"] }],
@@ -57,7 +52,7 @@ describe("options", () => {
   it("features can be disabled with false, and enabled with an empty object", () => {
     const off = { outlierDetection: false } as const;
     const on = {
-      outlierDetection: { successRate: false, failurePercentage: {} },
+      outlierDetection: {},
       hedge: {},
     } as const;
     for (const options of [off, on]) {
@@ -69,7 +64,7 @@ describe("options", () => {
 
   it("undefined means the default in nested options", async () => {
     const options: object = {
-      policy: { kind: "adaptive", decayMs: undefined },
+      policy: { kind: "bounded-load", loadFactor: undefined },
       concurrency: { limit: undefined, adaptive: { initialLimit: undefined } },
       healthCheck: { check, intervalMs: undefined },
     };

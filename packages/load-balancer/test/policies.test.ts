@@ -67,7 +67,7 @@ describe("weights", () => {
   it.each(["least-requests", "two-choices", "adaptive"] as const)(
     "%s: requests in flight are proportional to weights",
     (kind) => {
-      const harness = new PolicyHarness({ kind, bias: 1 }, [1, 3]);
+      const harness = new PolicyHarness({ kind }, [1, 3]);
       for (let at = 0; at < 400; at++) harness.pick(0);
       const share = harness.fleet.inFlight[1]! / 400;
       expect(share).toBeGreaterThan(0.6);
@@ -77,11 +77,11 @@ describe("weights", () => {
 });
 
 describe("least requests", () => {
-  it("golden (Envoy): the greatest weight / (active + 1)^bias is picked", () => {
-    const harness = new PolicyHarness({ kind: "least-requests", bias: 2 }, [4, 1]);
+  it("golden (Envoy): the greatest weight / (active + 1) is picked", () => {
+    const harness = new PolicyHarness({ kind: "least-requests" }, [4, 1]);
     // Every pick must have the highest score at that moment.
     for (let at = 0; at < 300; at++) {
-      const scores = [0, 1].map((slot) => [4, 1][slot]! / (harness.fleet.inFlight[slot]! + 1) ** 2);
+      const scores = [0, 1].map((slot) => [4, 1][slot]! / (harness.fleet.inFlight[slot]! + 1));
       expect(scores[harness.pick(0)]).toBe(Math.max(...scores));
     }
   });

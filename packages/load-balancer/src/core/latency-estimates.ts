@@ -2,12 +2,11 @@ import type { Fleet } from "./fleet.ts";
 
 /** Options for `LatencyEstimates`. */
 export interface LatencyEstimateOptions {
-  /** The time in which a sample's weight decays to 1/e, in ms. Greater than 0. @default 10000 */
-  readonly decayMs: number | undefined;
   /** Whether a sample above the estimate replaces it immediately. */
   readonly peak: boolean;
 }
 
+/** The time in which a sample's weight decays to 1/e. */
 const DECAY_MS = 10_000;
 /** A quick rejection counts as this multiple of the mean, so that any success is preferred. */
 const MIN_BOUND_FACTOR = 2;
@@ -40,7 +39,6 @@ const OWN_OUTLIERS = 12;
  */
 export class LatencyEstimates {
   readonly #fleet: Fleet;
-  readonly #decayMs: number;
   readonly #isPeak: boolean;
   /** By slot. 0 means that there is no sample yet. */
   #estimateMs: Float64Array = new Float64Array();
@@ -59,7 +57,6 @@ export class LatencyEstimates {
 
   constructor(fleet: Fleet, options: LatencyEstimateOptions) {
     this.#fleet = fleet;
-    this.#decayMs = options.decayMs ?? DECAY_MS;
     this.#isPeak = options.peak;
   }
 
@@ -88,7 +85,7 @@ export class LatencyEstimates {
     const isReplaced = beforeMs === 0 || (this.#isPeak && sampleMs > beforeMs);
     const retained = isReplaced
       ? 0
-      : decay((nowMs - (this.#measuredAtMs[slot] as number)) / this.#decayMs);
+      : decay((nowMs - (this.#measuredAtMs[slot] as number)) / DECAY_MS);
     const afterMs = beforeMs * retained + sampleMs * (1 - retained);
     this.#estimateMs[slot] = afterMs;
     if (!failed) {
@@ -111,7 +108,7 @@ export class LatencyEstimates {
   /** The estimate, decayed by the time since the last sample. */
   decayedMs(slot: number, nowMs: number): number {
     const idleMs = nowMs - (this.#measuredAtMs[slot] as number);
-    return (this.#estimateMs[slot] as number) * decay(idleMs / this.#decayMs);
+    return (this.#estimateMs[slot] as number) * decay(idleMs / DECAY_MS);
   }
 
   /** By slot: the time of the last sample, or at which the endpoint was added. */

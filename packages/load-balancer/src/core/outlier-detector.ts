@@ -26,8 +26,6 @@ export interface OutlierOptions {
    * @default `baseEjectionMs` if that is set, otherwise 1000
    */
   readonly unavailableEjectionMs?: number;
-  /** Maximum ejection time, in ms. @default 300000 */
-  readonly maxEjectionMs?: number;
   /**
    * No further endpoint is ejected once this percentage is ejected. 0 disables ejection. If you set
    * this option, it also limits the ejection of unavailable endpoints, and consecutive errors
@@ -36,33 +34,6 @@ export interface OutlierOptions {
    * @default 10, with no limit on unavailable endpoints, or on up to 16 that a standby replaces
    */
   readonly maxEjectionPercent?: number;
-  /**
-   * Ejects endpoints whose success rate is far below the mean. `false` disables it. Unless you set
-   * this option, an endpoint must also have more failures than chance explains.
-   */
-  readonly successRate?: RateOptions | false;
-  /** Ejects endpoints that fail a fixed percentage of their requests. @default false */
-  readonly failurePercentage?: FailurePercentageOptions | false;
-}
-
-/** Options for ejection by success rate. */
-export interface RateOptions {
-  /** The threshold is the mean − `stdevFactor` / 1000 × the standard deviation. @default 1900 */
-  readonly stdevFactor?: number;
-  /** Minimum number of endpoints that must reach `requestVolume`. @default 5 */
-  readonly minimumHosts?: number;
-  /** Minimum number of requests per interval for an endpoint to be evaluated. @default 100 */
-  readonly requestVolume?: number;
-}
-
-/** Options for ejection by failure percentage. */
-export interface FailurePercentageOptions {
-  /** An endpoint is ejected if at least this percentage of its requests failed. @default 85 */
-  readonly thresholdPercent?: number;
-  /** Minimum number of endpoints that must reach `requestVolume`. @default 5 */
-  readonly minimumHosts?: number;
-  /** Minimum number of requests per interval for an endpoint to be evaluated. @default 50 */
-  readonly requestVolume?: number;
 }
 
 /** Receives ejections and readmissions. */
@@ -94,6 +65,11 @@ interface Tally {
 const CONSECUTIVE_ERRORS = 5;
 export const BASE_EJECTION_MS = 30_000;
 const UNAVAILABLE_EJECTION_MS = 1_000;
+/** Repeated ejections grow up to this time, unless the first one is already longer. */
+const MAX_EJECTION_MS = 300_000;
+/** Success rates are compared if this many endpoints had `MIN_RATED_REQUESTS` in an interval. */
+const MIN_RATED_ENDPOINTS = 5;
+const MIN_RATED_REQUESTS = 100;
 /** Testing a host that drops packets costs a connect timeout, so it stays ejected longer. */
 const CONNECT_TIME_FACTOR = 10;
 /** Errors on several endpoints within this time may be one burst of bad requests. */
@@ -225,7 +201,10 @@ export class OutlierDetector {
     const { baseEjectionMs = BASE_EJECTION_MS } = this.#options;
     const costMs = isRepeat ? Math.min(baseEjectionMs, CONNECT_TIME_FACTOR * latencyMs) : 0;
     const baseMs = Math.max(unavailableEjectionMs, costMs);
-    const durationMs = Math.min(baseMs * ++tally.unavailableEjections, this.#longestMs(baseMs));
+    const durationMs = Math.min(
+      baseMs * ++tally.unavailableEjections,
+      Math.max(baseMs, MAX_EJECTION_MS),
+    );
     tally.isReplaced = !standbysFail;
     this.#eject(slot, tally, nowMs, durationMs, "it keeps failing, and a standby replaces it");
   }
@@ -250,7 +229,10 @@ export class OutlierDetector {
       unavailableEjectionMs ?? baseEjectionMs ?? UNAVAILABLE_EJECTION_MS,
       Math.min(baseEjectionMs ?? BASE_EJECTION_MS, CONNECT_TIME_FACTOR * connectMs),
     );
-    const durationMs = Math.min(baseMs * ++tally.unavailableEjections, this.#longestMs(baseMs));
+    const durationMs = Math.min(
+      baseMs * ++tally.unavailableEjections,
+      Math.max(baseMs, MAX_EJECTION_MS),
+    );
     const reason = isRepeat ? "still unavailable" : `${tally.consecutiveErrors} consecutive errors`;
     tally.countsTowardLimit = isLimited;
     this.#eject(slot, tally, nowMs, durationMs, reason);
@@ -285,7 +267,6 @@ export class OutlierDetector {
     if (nowMs < this.#intervalEndsMs) return;
     this.#intervalEndsMs = nowMs + this.#intervalMs;
     this.#ejectBySuccessRate(nowMs);
-    this.#ejectByFailurePercentage(nowMs);
     for (const tally of this.#tallies.values()) {
       if (tally.ejectedUntilMs < 0 && tally.ejections > 0) tally.ejections--;
       tally.successes = 0;
@@ -330,41 +311,21 @@ export class OutlierDetector {
   }
 
   #ejectBySuccessRate(nowMs: number): void {
-    const { successRate = {} } = this.#options;
-    if (successRate === false) return;
-    const { minimumHosts = 5, requestVolume = 100, stdevFactor = 1_900 } = successRate;
-    const counted = this.#withVolume(requestVolume);
-    if (counted.length < minimumHosts || counted.length === 0) return;
+    const counted = [...this.#tallies].filter(
+      ([, tally]) => tally.ejectedUntilMs < 0 && tally.requests >= MIN_RATED_REQUESTS,
+    );
+    if (counted.length < MIN_RATED_ENDPOINTS) return;
     const rates = counted.map(([, tally]) => (100 * tally.successes) / tally.requests);
-    const { mean, threshold } = successRateThreshold(rates, stdevFactor);
+    const { mean, threshold } = successRateThreshold(rates);
     for (const [at, [slot, tally]] of counted.entries()) {
       const rate = rates[at] as number;
       // Among many equal endpoints, one is usually below the threshold by chance.
       const expected = tally.requests * (1 - mean / 100);
       const byChance = expected + CHANCE_DEVIATIONS * Math.sqrt(expected) + CHANCE_SLACK;
-      if (!this.#options.successRate && tally.requests - tally.successes <= byChance) continue;
+      if (tally.requests - tally.successes <= byChance) continue;
       const reason = `success rate ${rate.toFixed(1)} % below ${threshold.toFixed(1)} %`;
       if (rate < threshold) this.#ejectOutlier(slot, tally, nowMs, reason);
     }
-  }
-
-  #ejectByFailurePercentage(nowMs: number): void {
-    const { failurePercentage = false } = this.#options;
-    if (failurePercentage === false) return;
-    const { thresholdPercent = 85, minimumHosts = 5, requestVolume = 50 } = failurePercentage;
-    const counted = this.#withVolume(requestVolume);
-    if (counted.length < minimumHosts) return;
-    for (const [slot, tally] of counted) {
-      const failures = (100 * (tally.requests - tally.successes)) / tally.requests;
-      if (failures < thresholdPercent) continue;
-      this.#ejectOutlier(slot, tally, nowMs, `${failures.toFixed(1)} % of requests failed`);
-    }
-  }
-
-  #withVolume(requests: number): readonly (readonly [number, Tally])[] {
-    return [...this.#tallies].filter(
-      ([, tally]) => tally.ejectedUntilMs < 0 && tally.requests >= requests,
-    );
   }
 
   #isAtLimit(): boolean {
@@ -372,14 +333,10 @@ export class OutlierDetector {
     return (100 * this.#countedEjections) / this.#tallies.size >= maxEjectionPercent;
   }
 
-  #longestMs(baseMs: number): number {
-    return Math.max(baseMs, this.#options.maxEjectionMs ?? 300_000);
-  }
-
   #ejectOutlier(slot: number, tally: Tally, nowMs: number, reason: string): void {
     if (tally.ejectedUntilMs >= 0 || this.#isAtLimit()) return;
     const { baseEjectionMs = BASE_EJECTION_MS } = this.#options;
-    const longestMs = this.#longestMs(baseEjectionMs);
+    const longestMs = Math.max(baseEjectionMs, MAX_EJECTION_MS);
     if (baseEjectionMs * tally.ejections < longestMs) tally.ejections++;
     tally.countsTowardLimit = true;
     this.#eject(slot, tally, nowMs, Math.min(baseEjectionMs * tally.ejections, longestMs), reason);

@@ -1,31 +1,14 @@
 import type { Random } from "@quorate/runtime";
 import { BufferedRandom } from "./buffered-random.ts";
 import type { Fleet } from "./fleet.ts";
-import { Adaptive, type AdaptiveOptions } from "./policies/adaptive.ts";
+import { Adaptive } from "./policies/adaptive.ts";
 import { Hashing } from "./policies/hashing.ts";
 import { LeastRequests, TwoChoices } from "./policies/least-requests.ts";
 import { PeakEwma } from "./policies/peak-ewma.ts";
-import { Prequal, type PrequalOptions } from "./policies/prequal.ts";
+import { Prequal } from "./policies/prequal.ts";
 import { WeightedRandom } from "./policies/random.ts";
 import { SmoothWeightedRoundRobin } from "./policies/smooth-weighted-round-robin.ts";
 import type { Policy } from "./policy.ts";
-
-/** Options for the policies that use latency. */
-export interface LatencyPolicyOptions {
-  /** The time in which a latency sample's weight decays to 1/e, in ms. @default 10000 */
-  readonly decayMs?: number;
-}
-
-/** Options for the policies that count requests in flight. */
-export interface LeastRequestsOptions {
-  /**
-   * The exponent applied to the number of requests in flight. With 0, only weights matter. Values
-   * above 1 avoid busy endpoints more strongly.
-   *
-   * @default 1
-   */
-  readonly bias?: number;
-}
 
 /**
  * A policy and its options. A request with a `hashKey` goes to the key's owner under every policy.
@@ -44,16 +27,20 @@ export interface LeastRequestsOptions {
  * - `bounded-load`: the same as `ring-hash`, but keys skip a busy endpoint.
  */
 export type PolicyOptions =
-  | ({ readonly kind: "adaptive" } & AdaptiveOptions)
+  | {
+      readonly kind: "adaptive";
+      /** @internal Shortens the idle time that halves a latency estimate, for tests in real time. */
+      readonly forgetMs?: number;
+    }
   | { readonly kind: "round-robin" }
   | { readonly kind: "weighted-round-robin" }
   | { readonly kind: "random" }
   | { readonly kind: "weighted-random" }
-  | ({ readonly kind: "least-requests" } & LeastRequestsOptions)
-  | ({ readonly kind: "two-choices" } & LeastRequestsOptions)
-  | ({ readonly kind: "peak-ewma" } & LatencyPolicyOptions)
-  | ({ readonly kind: "least-response-time" } & LatencyPolicyOptions)
-  | ({ readonly kind: "prequal" } & PrequalOptions)
+  | { readonly kind: "least-requests" }
+  | { readonly kind: "two-choices" }
+  | { readonly kind: "peak-ewma" }
+  | { readonly kind: "least-response-time" }
+  | { readonly kind: "prequal" }
   | { readonly kind: "ring-hash" }
   | { readonly kind: "maglev" }
   | {
@@ -87,7 +74,7 @@ export function createPolicy(options: PolicyOptions, fleet: Fleet, source: Rando
   const random = new BufferedRandom(source);
   switch (options.kind) {
     case "adaptive":
-      return new Adaptive(fleet, random, options, true);
+      return new Adaptive(fleet, random, true, options.forgetMs);
     case "round-robin":
     case "weighted-round-robin":
       return new SmoothWeightedRoundRobin(fleet);
@@ -95,15 +82,15 @@ export function createPolicy(options: PolicyOptions, fleet: Fleet, source: Rando
     case "weighted-random":
       return new WeightedRandom(fleet, random);
     case "least-requests":
-      return new LeastRequests(fleet, random, options.bias ?? 1);
+      return new LeastRequests(fleet, random);
     case "two-choices":
-      return new TwoChoices(fleet, random, options.bias ?? 1);
+      return new TwoChoices(fleet, random);
     case "peak-ewma":
-      return new PeakEwma(fleet, random, options.decayMs);
+      return new PeakEwma(fleet, random);
     case "least-response-time":
-      return new Adaptive(fleet, random, options, false);
+      return new Adaptive(fleet, random, false);
     case "prequal":
-      return new Prequal(fleet, random, options);
+      return new Prequal(fleet, random);
     case "ring-hash":
       return new Hashing(fleet, random, "ring");
     case "maglev":

@@ -2,19 +2,15 @@
 export interface SlowStartOptions {
   /** Duration of the ramp, in ms. At least 1. */
   readonly windowMs: number;
-  /** Shape of the ramp. 1 is linear, and higher values rise faster at first. @default 1 */
-  readonly aggression?: number;
-  /** The initial weight as a percentage of the full one, from 0.1 to 100. @default 10 */
-  readonly minWeightPercent?: number;
 }
 
+const MIN_FACTOR = 0.1;
+
 /**
- * Returns the weight factor max(minimum, (t / window)^(1 / aggression)). As in Envoy, the elapsed
- * time t counts as at least one second.
+ * Returns the weight factor, which rises linearly over the window. As in Envoy, the elapsed time
+ * counts as at least one second.
  */
-export function slowStartFactor(options: SlowStartOptions, elapsedMs: number): number {
-  const { windowMs, aggression = 1, minWeightPercent = 10 } = options;
+export function slowStartFactor({ windowMs }: SlowStartOptions, elapsedMs: number): number {
   if (elapsedMs >= windowMs) return 1;
-  const share = Math.max(elapsedMs, 1_000) / windowMs;
-  return Math.min(1, Math.max(minWeightPercent / 100, share ** (1 / aggression)));
+  return Math.min(1, Math.max(MIN_FACTOR, Math.max(elapsedMs, 1_000) / windowMs));
 }

@@ -30,24 +30,12 @@ export interface ResolveEndpointsOptions {
   readonly protocol?: "http" | "https";
   /**
    * Delay between polls, in ms. The records' TTL is not used, because `node:dns` does not report it
-   * for every record type.
+   * for every record type. Each delay varies by ±10 %. A failed poll is retried after 1 s, and that
+   * delay doubles with each further failure, up to this interval.
    *
    * @default 30000
    */
   readonly intervalMs?: number;
-  /**
-   * Each delay varies at random by up to this fraction, from 0 to 1, so that many clients do not
-   * poll at the same moment.
-   *
-   * @default 0.1
-   */
-  readonly jitter?: number;
-  /**
-   * Delay after a failed poll, in ms. It doubles with each further failure, up to `intervalMs`.
-   *
-   * @default 1000
-   */
-  readonly retryMs?: number;
   /**
    * Timeout for one query of the default resolver, in ms. A custom resolver needs its own timeout.
    *
@@ -76,8 +64,6 @@ const RULES: OptionRules<ResolveEndpointsOptions> = {
   port: is.anything, // Checked in `validated`, because SRV records ignore it.
   protocol: is.oneOf("http", "https"),
   intervalMs: is.positiveNumber,
-  jitter: is.number({ min: 0, max: 1 }),
-  retryMs: is.positiveNumber,
   timeoutMs: is.positiveNumber,
   signal: is.abortSignal,
   onError: is.function,
@@ -92,8 +78,6 @@ export function validated(options: ResolveEndpointsOptions): PollingOptions {
     port: 0,
     protocol: "http",
     intervalMs: 30_000,
-    jitter: 0.1,
-    retryMs: 1_000,
     timeoutMs: 5_000,
     onError: (error, failures) => {
       if (failures > 1) return;

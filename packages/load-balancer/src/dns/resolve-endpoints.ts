@@ -10,6 +10,11 @@ import { type PollingOptions, type ResolveEndpointsOptions, validated } from "./
 import { RecordPoller } from "./record-poller.ts";
 import { sameSnapshot } from "./snapshot.ts";
 
+/** Each delay varies by up to this fraction, so that clients do not poll at the same moment. */
+const JITTER = 0.1;
+/** The delay after the first failed poll. */
+const RETRY_MS = 1_000;
+
 /** Dependencies of `resolveEndpoints`. */
 export interface ResolveEndpointsDependencies {
   /** @default a `Resolver` from `node:dns/promises` */
@@ -87,7 +92,7 @@ async function* snapshots(
   clock: Clock,
   random: Random,
 ): AsyncGenerator<readonly Endpoint[], void, void> {
-  const { signal, intervalMs, retryMs, jitter } = options;
+  const { signal, intervalMs } = options;
   let last: readonly Endpoint[] | undefined;
   let failures = 0;
   while (!signal.aborted) {
@@ -101,7 +106,7 @@ async function* snapshots(
       last = snapshot;
       yield last;
     }
-    const pauseMs = failures > 0 ? backoffBoundMs(retryMs, failures - 1, intervalMs) : intervalMs;
-    await pause(clock, pauseMs * (1 + jitter * (2 * random.next() - 1)), [signal]);
+    const pauseMs = failures > 0 ? backoffBoundMs(RETRY_MS, failures - 1, intervalMs) : intervalMs;
+    await pause(clock, pauseMs * (1 + JITTER * (2 * random.next() - 1)), [signal]);
   }
 }

@@ -4,6 +4,9 @@ import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Endpoint } from "../endpoint.ts";
 import type { HealthCheckOptions } from "./health-check.ts";
 
+/** Up to this fraction is added to each interval, so that clients do not check at the same time. */
+const JITTER = 0.2;
+
 interface Checked {
   /** The endpoint from the latest snapshot. Its address may change while its ID stays. */
   endpoint: Endpoint;
@@ -33,7 +36,6 @@ export class ActiveChecks {
       check: options.check,
       intervalMs: options.intervalMs ?? 5_000,
       timeoutMs: options.timeoutMs ?? 1_000,
-      jitterPercent: options.jitterPercent ?? 20,
       unhealthyThreshold: options.unhealthyThreshold ?? 3,
       healthyThreshold: options.healthyThreshold ?? 2,
     };
@@ -76,13 +78,13 @@ export class ActiveChecks {
   }
 
   async #run(checked: Checked): Promise<void> {
-    const { intervalMs, jitterPercent } = this.#options;
+    const { intervalMs } = this.#options;
     const error = await this.#check(checked);
     const isWatched = (): boolean => this.#checked.get(checked.endpoint.id) === checked;
     if (isWatched()) this.#count(checked, error);
     // The verdict's listeners may have removed the endpoint, or stopped the balancer.
     if (!isWatched()) return;
-    this.#schedule(checked, intervalMs * (1 + (jitterPercent / 100) * this.#random.next()));
+    this.#schedule(checked, intervalMs * (1 + JITTER * this.#random.next()));
   }
 
   /** Returns the error message, or `undefined` if the check succeeded. */

@@ -11,17 +11,10 @@ export type HealthCheck = (endpoint: Endpoint, signal: AbortSignal) => Promise<v
 export interface HealthCheckOptions {
   /** `tcpCheck()`, `httpCheck()`, or your own. */
   readonly check: HealthCheck;
-  /** Delay between the end of one check and the start of the next, in ms. @default 5000 */
+  /** Delay between the end of one check and the start of the next, in ms, plus a random 0 to 20 %. @default 5000 */
   readonly intervalMs?: number;
   /** Timeout in ms, after which a check fails even if it ignores its signal. @default 1000 */
   readonly timeoutMs?: number;
-  /**
-   * Maximum percentage that is randomly added to each interval, so that clients do not all check at
-   * the same time.
-   *
-   * @default 20
-   */
-  readonly jitterPercent?: number;
   /** Number of consecutive failures that marks an endpoint unhealthy. At least 1. @default 3 */
   readonly unhealthyThreshold?: number;
   /** Number of consecutive successes that marks it healthy again. At least 1. @default 2 */

@@ -73,7 +73,7 @@ export class Forwarder {
     clock: Clock,
     listeners: readonly unknown[],
   ) {
-    const { isFailure, maxDiscardedBytes, waits, pool, affinity } = settings;
+    const { isFailure, waits, pool, affinity } = settings;
     const { attemptTimeoutMs, maxRetryBodyBytes } = settings;
     this.#settings = settings;
     this.#listeners = listeners;
@@ -81,7 +81,6 @@ export class Forwarder {
       balancer,
       {
         ...(isFailure && { isFailure: failingWith500(isFailure) }),
-        ...(maxDiscardedBytes !== undefined && { maxDiscardedBytes }),
         ...(waits !== undefined && { waits }),
         ...(attemptTimeoutMs !== undefined && { attemptTimeoutMs }),
         ...(maxRetryBodyBytes !== undefined && { maxRetryBodyBytes }),

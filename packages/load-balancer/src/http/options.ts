@@ -33,8 +33,9 @@ export interface ForwardingOptions {
  */
 export interface ProxyHandlerOptions extends Pick<
   BalanceOptions,
-  "isFailure" | "maxDiscardedBytes" | "waits" | "attemptTimeoutMs" | "maxRetryBodyBytes"
+  "isFailure" | "waits" | "attemptTimeoutMs" | "maxRetryBodyBytes"
 > {
+  /** The headers that describe the client to the endpoint. */
   readonly forwarding?: ForwardingOptions;
   /** Returns a request's hash key, priority or other pick context. `affinity` is added to it. */
   readonly context?: (request: IncomingMessage) => PickContext | undefined;
@@ -133,7 +134,7 @@ export interface ProxyHandlerOptions extends Pick<
   readonly drainTimeoutMs?: number;
   /** A request with a larger body gets 413. @default 104857600 (100 MiB) */
   readonly maxRequestBodyBytes?: number;
-  /** Larger response headers count as an endpoint failure and result in 502. @default 16384 */
+  /** Response headers above this size count as an endpoint failure and result in 502. @default 16384 */
   readonly maxResponseHeaderBytes?: number;
   /** Protocols that clients may upgrade to. Other offers are ignored. @default ["websocket"] */
   readonly upgrades?: readonly string[];
@@ -217,7 +218,6 @@ const RULES: OptionRules<ProxyHandlerOptions> = {
   pool: is.object(),
   onError: is.function,
   isFailure: is.function,
-  maxDiscardedBytes: is.integer({ min: 0 }),
   waits: is.boolean,
   attemptTimeoutMs: TIMEOUT,
   maxRetryBodyBytes: is.integer({ min: 0 }),

@@ -17,6 +17,12 @@ import { AttemptTrace } from "./attempt-trace.ts";
 import type { BalancedRequest } from "./balanced-request.ts";
 import type { CallerHandler } from "./caller-handler.ts";
 
+/**
+ * The body of a response that is discarded for a retry is read, so that its connection can be
+ * reused. Beyond this size, the connection is closed instead.
+ */
+const MAX_DISCARDED_BYTES = 65_536;
+
 type Controller = Dispatcher.DispatchController;
 type Headers = Dispatcher.ResponseData["headers"];
 
@@ -157,7 +163,7 @@ export class AttemptHandler implements Dispatcher.DispatchHandler {
       return;
     }
     this.#discardedBytes += chunk.length;
-    if (this.#discardedBytes > this.#request.settings.maxDiscardedBytes) {
+    if (this.#discardedBytes > MAX_DISCARDED_BYTES) {
       this.#controller?.abort(new errors.RequestAbortedError());
     }
   }

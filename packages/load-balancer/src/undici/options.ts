@@ -42,13 +42,6 @@ export interface BalanceOptions {
    */
   readonly waits?: boolean;
   /**
-   * Maximum number of body bytes to read from a response that is discarded for a retry. Reading the
-   * body lets the connection be reused. If the body is longer, the connection is closed.
-   *
-   * @default 65536
-   */
-  readonly maxDiscardedBytes?: number;
-  /**
    * Timeout in ms for each attempt, from picking its endpoint until the response headers arrive.
    * It includes connecting and uploading. The attempt then fails with a `TimeoutError`, and the
    * request is retried if that is allowed.
@@ -98,7 +91,6 @@ export const BALANCE_RULES: OptionRules<BalanceOptions> = {
   isIdempotent: is.function,
   isFailure: is.function,
   waits: is.boolean,
-  maxDiscardedBytes: is.integer({ min: 0 }),
   attemptTimeoutMs: TIMEOUT,
   maxRetryBodyBytes: is.integer({ min: 0 }),
 };
@@ -117,7 +109,6 @@ export function withDefaults(options: BalanceOptions): BalanceSettings {
     isIdempotent: options.isIdempotent ?? isIdempotentByMethod,
     isFailure: options.isFailure ?? isServerFailure,
     waits: options.waits ?? true,
-    maxDiscardedBytes: options.maxDiscardedBytes ?? 65_536,
     attemptTimeoutMs: options.attemptTimeoutMs,
     maxRetryBodyBytes: options.maxRetryBodyBytes ?? 65_536,
   };

@@ -10,6 +10,7 @@ import {
 } from "../../src/dns/index.ts";
 import type { Endpoint } from "../../src/endpoint.ts";
 import { createLoadBalancer } from "../../src/index.ts";
+import { fixedRandom } from "../fixed-random.ts";
 
 type Answer = readonly string[] | Error;
 
@@ -62,12 +63,11 @@ function collect(answers: readonly Answer[], options: Partial<ResolveEndpointsOp
         name: "orders.test",
         port: 80,
         intervalMs: 10_000,
-        jitter: 0,
         signal: stop.signal,
         onError: (error, failures) => errors.push([error.message, failures]),
         ...options,
       },
-      { resolver, clock, random: seededRandom(1) },
+      { resolver, clock, random: fixedRandom(0.5) },
     )) {
       seen.push(snapshot.map(({ host }) => host));
     }
@@ -99,8 +99,12 @@ async function hostsAfterPolls(
 ): Promise<readonly (readonly string[])[]> {
   const clock = new VirtualClock();
   const zone: Zone = {};
-  const options = { name, port: 80, records, intervalMs: 1_000, jitter: 0 };
-  const endpoints = resolveEndpoints(options, { resolver: serving(zone), clock });
+  const options = { name, port: 80, records, intervalMs: 1_000 };
+  const endpoints = resolveEndpoints(options, {
+    resolver: serving(zone),
+    clock,
+    random: fixedRandom(0.5),
+  });
   const balancer = createLoadBalancer({ endpoints }, { clock });
   const seen: string[][] = [];
   for (const poll of polls) {
@@ -169,7 +173,11 @@ describe("names and record types", () => {
     const clock = new VirtualClock();
     const zone: Zone = {};
     const options = { name: "orders", port: 80 };
-    const endpoints = resolveEndpoints(options, { resolver: serving(zone), clock });
+    const endpoints = resolveEndpoints(options, {
+      resolver: serving(zone),
+      clock,
+      random: fixedRandom(0.5),
+    });
     const balancer = createLoadBalancer({ endpoints }, { clock });
     expect(balancer.explain().join()).toContain("start()");
     const started = balancer.start();
@@ -266,7 +274,7 @@ describe("resolveEndpoints", () => {
     await new Promise(setImmediate);
   });
 
-  it("pauses differ by at most the jitter", async () => {
+  it("pauses differ by at most 10 %", async () => {
     const delays: number[] = [];
     const clock = new VirtualClock();
     const recording = {
@@ -278,7 +286,7 @@ describe("resolveEndpoints", () => {
       },
     };
     const stop = new AbortController();
-    const options = { name: "orders.test", port: 80, intervalMs: 1_000, jitter: 0.2 };
+    const options = { name: "orders.test", port: 80, intervalMs: 1_000 };
     const done = (async () => {
       for await (const _ of resolveEndpoints(
         { ...options, signal: stop.signal },
@@ -291,8 +299,8 @@ describe("resolveEndpoints", () => {
     stop.abort();
     await done;
     expect(delays.length).toBeGreaterThan(40);
-    expect(Math.min(...delays)).toBeGreaterThanOrEqual(800);
-    expect(Math.max(...delays)).toBeLessThanOrEqual(1_200);
+    expect(Math.min(...delays)).toBeGreaterThanOrEqual(900);
+    expect(Math.max(...delays)).toBeLessThanOrEqual(1_100);
     expect(new Set(delays).size).toBeGreaterThan(40);
   });
 
@@ -315,7 +323,6 @@ describe("resolveEndpoints", () => {
       [{ name: "x", port: 80, scheme: "https" }, 'unknown option "scheme"'],
       [{ name: "x", port: 0 }, "port"],
       [{ name: "x", port: 80, intervalMs: 0 }, "intervalMs"],
-      [{ name: "x", port: 80, jitter: 2 }, "jitter"],
     ] as const) {
       expect(() => resolveEndpoints(options as never)).toThrow(named);
     }

@@ -1,8 +1,8 @@
-import { seededRandom } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
 import type { Endpoint, HealthCheck } from "../../src/index.ts";
 import { ActiveChecks } from "../../src/health/active-checks.ts";
+import { fixedRandom } from "../fixed-random.ts";
 
 function checking(check: HealthCheck): {
   checks: ActiveChecks;
@@ -11,12 +11,12 @@ function checking(check: HealthCheck): {
 } {
   const clock = new VirtualClock();
   const verdicts: string[] = [];
-  const options = { check, intervalMs: 100, timeoutMs: 50, jitterPercent: 0 };
+  const options = { check, intervalMs: 100, timeoutMs: 50 };
   const thresholds = { unhealthyThreshold: 2, healthyThreshold: 1 };
   const checks = new ActiveChecks(
     { ...options, ...thresholds },
     clock,
-    seededRandom(1),
+    fixedRandom(0),
     ({ id, port }, healthy, reason) => verdicts.push(`${id}:${port} ${healthy}: ${reason}`),
   );
   return { checks, clock, verdicts };

@@ -284,6 +284,11 @@ describe("headers", () => {
     expect(addresses).toEqual(["127.0.0.1"]);
   });
 
+  it("forwarding.xForwarded: false sends no X-Forwarded-For", async () => {
+    const { front } = await mirror({ forwarding: { xForwarded: false } });
+    expect(await mirrored(front.port, { host: "site.test" })).not.toHaveProperty("x-forwarded-for");
+  });
+
   it("hostHeader selects the client's or the endpoint's Host", async () => {
     const { front } = await mirror();
     expect((await mirrored(front.port, { host: "site.test" })).host).toBe("site.test");
@@ -295,6 +300,22 @@ describe("headers", () => {
 });
 
 describe("failures", () => {
+  it("connectFailureStatus replaces the status of a refused connection", async () => {
+    const { front } = await proxied([await deadPort()], { connectFailureStatus: 503 });
+    expect((await fetch(front.url)).status).toBe(503);
+  });
+
+  it.each([
+    [4_000, 200],
+    [1_000, 502],
+  ])("with maxResponseHeaderBytes %d, 2 kB of headers give %d", async (limit, status) => {
+    const { front } = await proxiedServer(
+      (_, response) => response.writeHead(200, { "x-large": "x".repeat(2_000) }).end(),
+      { maxResponseHeaderBytes: limit },
+    );
+    expect((await fetch(front.url)).status).toBe(status);
+  });
+
   it("502 for a refused connection, 503 without an endpoint, 504 for a timeout", async () => {
     const refused = await proxied([await deadPort()]);
     const none = await proxied([]);

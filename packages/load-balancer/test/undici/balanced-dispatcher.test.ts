@@ -80,7 +80,7 @@ describe("createBalancedDispatcher", () => {
     const bad = await serve((_, response) => response.writeHead(500).end("x".repeat(200_000)));
     const good = await hello("good")();
     const fake = new FakeBalancer([bad.port, good.port]);
-    const dispatcher = dispatcherOf(fake, { maxDiscardedBytes: 1_000 });
+    const dispatcher = dispatcherOf(fake);
     for (let round = 0; round < 2; round++) {
       fake.retriesLeft = 1;
       const { body } = await request("http://orders/", { dispatcher });
@@ -416,7 +416,6 @@ describe("body timeouts", () => {
 describe("mistakes in the application", () => {
   it.each([
     [{ waits: "no" }, "waits"],
-    [{ maxDiscardedBytes: -1 }, "maxDiscardedBytes"],
     [{ attemptTimeoutMs: 0 }, "attemptTimeoutMs"],
     [{ maxRetryBodyBytes: -1 }, "maxRetryBodyBytes"],
     [{ origins: ["orders"] }, "origins[0]"],

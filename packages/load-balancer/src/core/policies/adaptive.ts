@@ -7,14 +7,8 @@ import { OvertakenRequests } from "../overtaken-requests.ts";
 import type { Candidates, Chooser } from "../policy.ts";
 import { LatencyPolicy } from "./latency-policy.ts";
 
-/** Options for the default policy, `adaptive`. */
-export interface AdaptiveOptions {
-  /** The time in which a latency sample's weight decays to 1/e, in ms. @default 10000 */
-  readonly decayMs?: number;
-  /** The idle time after which an endpoint's latency estimate is halved, in ms. @default 10000 */
-  readonly forgetMs?: number;
-}
-
+/** The idle time after which an endpoint's latency estimate is halved. */
+const FORGET_MS = 10_000;
 /** A request overtakes those that started this multiple of the mean latency before it. */
 const LEAD_FACTOR = 4;
 /** A success is prompt within this multiple of the mean latency. */
@@ -44,9 +38,8 @@ export class Adaptive extends LatencyPolicy {
   readonly #overtaken: OvertakenRequests[] = [];
   readonly #neglect: Neglect[] = [];
 
-  constructor(fleet: Fleet, random: Random, options: AdaptiveOptions, isSquared: boolean) {
-    const { decayMs, forgetMs = 10_000 } = options;
-    super(fleet, random, { decayMs, peak: false });
+  constructor(fleet: Fleet, random: Random, isSquared: boolean, forgetMs: number = FORGET_MS) {
+    super(fleet, random, { peak: false });
     this.#forgetMs = forgetMs;
     this.#isSquared = isSquared;
   }

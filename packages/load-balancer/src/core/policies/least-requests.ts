@@ -4,37 +4,32 @@ import type { Chooser, Policy } from "../policy.ts";
 import { BetterOfTwo } from "./better-of-two.ts";
 import { FullScan } from "./full-scan.ts";
 
-/** Picks the highest weight / (in flight + 1)^bias in O(n), and breaks ties at random. */
+/** Picks the highest weight / (in flight + 1) in O(n), and breaks ties at random. */
 export class LeastRequests implements Policy {
   readonly followsLoad = true;
   readonly #fleet: Fleet;
   readonly #random: Random;
-  readonly #bias: number;
 
-  /** With bias 0 only weights matter. With 1, requests in flight are proportional to weight. */
-  constructor(fleet: Fleet, random: Random, bias: number) {
+  constructor(fleet: Fleet, random: Random) {
     this.#fleet = fleet;
     this.#random = random;
-    this.#bias = bias;
   }
 
   chooser(): Chooser {
-    return new LeastRequestsChooser(this.#fleet, this.#random, this.#bias);
+    return new LeastRequestsChooser(this.#fleet, this.#random);
   }
 }
 
 class LeastRequestsChooser extends FullScan {
   readonly #fleet: Fleet;
-  readonly #bias: number;
 
-  constructor(fleet: Fleet, random: Random, bias: number) {
+  constructor(fleet: Fleet, random: Random) {
     super(random);
     this.#fleet = fleet;
-    this.#bias = bias;
   }
 
   protected override costOf(slot: number): number {
-    return requestCost(this.#fleet, slot, this.#bias);
+    return requestCost(this.#fleet, slot);
   }
 }
 
@@ -48,35 +43,30 @@ export class TwoChoices implements Policy {
   readonly followsLoad = true;
   readonly #fleet: Fleet;
   readonly #random: Random;
-  readonly #bias: number;
 
-  constructor(fleet: Fleet, random: Random, bias: number) {
+  constructor(fleet: Fleet, random: Random) {
     this.#fleet = fleet;
     this.#random = random;
-    this.#bias = bias;
   }
 
   chooser(): Chooser {
-    return new TwoChoicesChooser(this.#fleet, this.#random, this.#bias);
+    return new TwoChoicesChooser(this.#fleet, this.#random);
   }
 }
 
 class TwoChoicesChooser extends BetterOfTwo {
   readonly #fleet: Fleet;
-  readonly #bias: number;
 
-  constructor(fleet: Fleet, random: Random, bias: number) {
+  constructor(fleet: Fleet, random: Random) {
     super(fleet, random);
     this.#fleet = fleet;
-    this.#bias = bias;
   }
 
   protected override isCheaper(slot: number, than: number): boolean {
-    return requestCost(this.#fleet, slot, this.#bias) < requestCost(this.#fleet, than, this.#bias);
+    return requestCost(this.#fleet, slot) < requestCost(this.#fleet, than);
   }
 }
 
-function requestCost(fleet: Fleet, slot: number, bias: number): number {
-  const requests = (fleet.inFlight[slot] as number) + 1;
-  return (bias === 1 ? requests : requests ** bias) / (fleet.weight[slot] as number);
+function requestCost(fleet: Fleet, slot: number): number {
+  return ((fleet.inFlight[slot] as number) + 1) / (fleet.weight[slot] as number);
 }

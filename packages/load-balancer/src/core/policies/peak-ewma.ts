@@ -16,8 +16,8 @@ const UNKNOWN_MS = 1_000;
  * Source: Finagle, com.twitter.finagle.loadbalancer.PeakEwma.
  */
 export class PeakEwma extends LatencyPolicy {
-  constructor(fleet: Fleet, random: Random, decayMs: number | undefined) {
-    super(fleet, random, { decayMs, peak: true });
+  constructor(fleet: Fleet, random: Random) {
+    super(fleet, random, { peak: true });
   }
 
   override chooser(): Chooser {

@@ -5,21 +5,15 @@ import { ProbePool } from "../probe-pool.ts";
 import { RunningQuantile } from "../running-quantile.ts";
 import { WeightedRandom } from "./random.ts";
 
-/** Options for the `prequal` policy. The defaults are those of the paper. */
-export interface PrequalOptions {
-  /** Number of probes sent per pick. May be a fraction. @default 3 */
-  readonly probesPerPick?: number;
-  /** Number of responses evicted per pick, alternating between oldest and worst. @default 1 */
-  readonly removalsPerPick?: number;
-  /** Maximum number of probe responses in the pool. At least 2. @default 16 */
-  readonly poolSize?: number;
-  /** Maximum age of a probe response, in ms. @default 1000 */
-  readonly maxAgeMs?: number;
-  /** An endpoint is hot above this quantile of the recent in-flight counts. @default 0.84 */
-  readonly hotQuantile?: number;
-  /** The net rate at which the pool fills, δ in the paper. @default 1 */
-  readonly delta?: number;
-}
+// These values are those of the paper, which also evicts one response per pick.
+const PROBES_PER_PICK = 3;
+/** Maximum number of probe responses in the pool. */
+const POOL_SIZE = 16;
+const MAX_RESPONSE_AGE_MS = 1_000;
+/** An endpoint is hot above this quantile of the recent in-flight counts. */
+const HOT_QUANTILE = 0.84;
+/** The net rate at which the pool fills, δ in the paper. */
+const FILL_RATE = 1;
 
 const QUANTILE_WINDOW = 64;
 /** Keeps the load of an endpoint with a negligible weight finite. */
@@ -40,14 +34,13 @@ export class Prequal implements Policy {
   readonly followsLoad = true;
   readonly #fleet: Fleet;
   readonly #random: Random;
-  readonly #options: Required<PrequalOptions>;
-  readonly #inFlight: RunningQuantile;
+  readonly #inFlight = new RunningQuantile(QUANTILE_WINDOW, HOT_QUANTILE);
   #maxUses = 2;
   #probesDue = 0;
   /** A stack of `#targetsLeft` slots to probe next. */
   readonly #targets = new Int32Array(TARGETS_AHEAD);
   #targetsLeft = 0;
-  #removalsDue = 0;
+  /** Evictions alternate between the oldest and the worst response. */
   #removeOldest = false;
   /** Whether the pool's costs must be recomputed. */
   #areCostsStale = false;
@@ -56,21 +49,11 @@ export class Prequal implements Policy {
   #maxWeight = 0;
   #isCandidate: Uint8Array = new Uint8Array();
   #candidates: Candidates = { slots: new Int32Array(), count: 0 };
-  readonly pool: ProbePool;
+  readonly pool: ProbePool = new ProbePool(POOL_SIZE, MAX_RESPONSE_AGE_MS);
 
-  constructor(fleet: Fleet, random: Random, options: PrequalOptions = {}) {
+  constructor(fleet: Fleet, random: Random) {
     this.#fleet = fleet;
     this.#random = random;
-    this.#options = {
-      probesPerPick: options.probesPerPick ?? 3,
-      removalsPerPick: options.removalsPerPick ?? 1,
-      poolSize: options.poolSize ?? 16,
-      maxAgeMs: options.maxAgeMs ?? 1_000,
-      hotQuantile: options.hotQuantile ?? 0.84,
-      delta: options.delta ?? 1,
-    };
-    this.#inFlight = new RunningQuantile(QUANTILE_WINDOW, this.#options.hotQuantile);
-    this.pool = new ProbePool(this.#options.poolSize, this.#options.maxAgeMs);
   }
 
   chooser(): Chooser {
@@ -104,14 +87,10 @@ export class Prequal implements Policy {
     pool.expire(nowMs);
     if (this.#areCostsStale || this.#inFlight.value !== this.#hotAbove) this.#updateCosts();
     const slot = pool.use(this.#maxUses);
-    this.#probesDue += this.#options.probesPerPick;
-    this.#removalsDue += this.#options.removalsPerPick;
-    while (this.#removalsDue >= 1) {
-      this.#removalsDue--;
-      if (this.#removeOldest) pool.removeOldest();
-      else pool.removeWorst();
-      this.#removeOldest = !this.#removeOldest;
-    }
+    this.#probesDue += PROBES_PER_PICK;
+    if (this.#removeOldest) pool.removeOldest();
+    else pool.removeWorst();
+    this.#removeOldest = !this.#removeOldest;
     return slot;
   }
 
@@ -159,10 +138,9 @@ export class Prequal implements Policy {
    * the paper's b_reuse, rounded up to an integer, or 2 where its denominator is not positive.
    */
   #reuses(): number {
-    const { probesPerPick, removalsPerPick, poolSize, delta } = this.#options;
-    const share = 1 - Math.min(1, poolSize / Math.max(1, this.#candidates.count));
-    const spare = share * probesPerPick - removalsPerPick;
-    return spare <= 0 ? 2 : Math.max(1, Math.ceil((1 + delta) / spare));
+    const share = 1 - Math.min(1, POOL_SIZE / Math.max(1, this.#candidates.count));
+    const spare = share * PROBES_PER_PICK - 1;
+    return spare <= 0 ? 2 : Math.max(1, Math.ceil((1 + FILL_RATE) / spare));
   }
 }
 
