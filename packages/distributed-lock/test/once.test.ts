@@ -279,15 +279,6 @@ describe("ticks", () => {
     expect(resolveTick({ periodMs: 60_000 }, { wallTime: () => nowMs })).toBe(120_000);
   });
 
-  it("warns about the current time as a tick, but not about a rounded time", () => {
-    using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    const clock = { wallTime: () => 1_900_000_000_001 };
-    resolveTick(1_900_000_000_000, clock);
-    expect(warn).not.toHaveBeenCalled();
-    resolveTick(1_900_000_000_001, clock);
-    expect(String(warn.mock.calls[0][0])).toContain("looks like Date.now()");
-  });
-
   it("a recorded number retains its state until it is too old, and is never open again", async () => {
     const call = fc.tuple(
       fc.integer({ min: 0, max: 150 }),

@@ -315,7 +315,6 @@ describe("a saga's values", () => {
     await expect(first).rejects.toThrow("aborted");
     expect(await release().run()).toMatchObject({ results: { hotel: value } });
     expect(seen).toStrictEqual([value, value, value, value]);
-    expect(warnings).toEqual([expect.stringContaining("modified its input or results")]);
   });
 
   it("are rejected before any step runs if the input cannot be stored", async () => {

@@ -1,5 +1,4 @@
 import type { Clock } from "@quorate/runtime";
-import { emitWarning } from "@quorate/runtime/internal";
 import { is, required, type Rule } from "@quorate/runtime/options/internal";
 import { LockError } from "../lock-error.ts";
 import { validate } from "../options.ts";
@@ -19,11 +18,6 @@ export type Tick = Date | number | string | { readonly periodMs: number };
 const MAX_STRING_BYTES = 64;
 /** A timer can fire slightly before its wall-clock time, which would select the previous period. */
 const MAX_EARLY_MS = 100;
-
-/** An integer tick that is this close to the wall clock was probably just read from it. */
-const JUST_NOW_MS = 2;
-/** Smaller ticks are counters. Timestamps in ms have been larger since 2001. */
-const MIN_TIMESTAMP = 1e12;
 
 const TICK: Rule = {
   expected: `a valid Date, an integer, a string of 1 to ${MAX_STRING_BYTES} bytes as JSON, or { periodMs }`,
@@ -48,28 +42,11 @@ export function resolveTick(tick: Tick, clock: Clock): number | string {
     return Math.floor(nowMs / periodMs) * periodMs;
   }
   validate.argument("tick", tick, TICK);
-  if (typeof tick === "number") warnIfCurrentTime(tick, clock);
   if (!(tick instanceof Date)) return tick;
   if (tick.getMilliseconds() === 0) return tick.getTime();
   throw new LockError(
     "invalid-option",
     `the tick ${tick.toISOString()} is not a whole second. The current time differs between ` +
       "instances, so each would run the job. Pass the scheduled time or { periodMs }",
-  );
-}
-
-/**
- * Warns if a tick looks like `Date.now()`. This is not an error, because instances can also share a
- * fresh timestamp, for example of an event.
- */
-function warnIfCurrentTime(tick: number, clock: Clock): void {
-  // A multiple of 10 ms is probably a scheduled time, for which the call is merely punctual.
-  const isRawTimestamp = tick >= MIN_TIMESTAMP && tick % 10 !== 0;
-  if (!isRawTimestamp || Math.abs(clock.wallTime() - tick) > JUST_NOW_MS) return;
-  emitWarning(
-    "QUORATE_LOCK_TICK",
-    `the tick ${tick} of once() looks like Date.now(), which differs between instances, so each ` +
-      "would run the job. Pass the scheduled time or { periodMs }",
-    { tick },
   );
 }

@@ -54,7 +54,6 @@ export class Forwarder {
   /** Number of pipelined requests that are waiting, by client socket. */
   readonly #pipelined = new WeakMap<object, number>();
   readonly #listeners: readonly unknown[];
-  #hasWarnedOfRedirects = false;
   /** Ends the wait of `#close` when no exchange is left in flight. */
   #onDrained: (() => void) | undefined;
   /** Resolves once every server that was passed to `drain` is empty or out of time. */
@@ -281,14 +280,6 @@ export class Forwarder {
     if (!this.#mayGuardPaths(request)) return undefined;
     const location = normalizeTarget(target);
     if (location === undefined) throw ambiguityError(ambiguity);
-    if (!this.#hasWarnedOfRedirects) {
-      this.#hasWarnedOfRedirects = true;
-      emitWarning(
-        "QUORATE_AMBIGUOUS_PATH",
-        `the proxy redirects paths with ${ambiguity}, because they could bypass a guard; if no ` +
-          'guard depends on the path, set ambiguousPaths: "forward" to forward them unchanged',
-      );
-    }
     return location;
   }
 

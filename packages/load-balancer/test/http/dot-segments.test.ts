@@ -1,6 +1,6 @@
 import { createServer, type RequestListener } from "node:http";
 import express from "express";
-import { beforeEach, describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { normalizeTarget } from "../../src/http/ambiguous-path.ts";
 import { routeUpgrades } from "../../src/http/index.ts";
 import { listen, proxiedServer, rawResponse } from "./proxied.ts";
@@ -47,12 +47,6 @@ describe("dot segments", () => {
 });
 
 describe("empty segments and needless escapes", () => {
-  let warn;
-  beforeEach(() => {
-    warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-    return () => warn.mockRestore();
-  });
-
   it("cannot bypass an Express guard, although mounting removes a slash", async () => {
     const { proxy, upstream } = await proxiedServer(ok);
     const app = express().use("/api/admin", (_, response) => response.sendStatus(401));
@@ -64,7 +58,7 @@ describe("empty segments and needless escapes", () => {
     expect(upstream.requests).toEqual([]);
   });
 
-  it("are redirected behind middleware, with the method, body and query, and one warning", async () => {
+  it("are redirected behind middleware, with the method, body and query", async () => {
     const { proxy, upstream } = await proxiedServer((request, response) => request.pipe(response));
     const port = await listen(createServer(express().use("/api", proxy)));
     for (const path of ["/api//a%2Db?c=//%61", "/api/a-b//"]) {
@@ -75,9 +69,6 @@ describe("empty segments and needless escapes", () => {
       expect(await response.text()).toBe("x");
     }
     expect(upstream.requests).toEqual(["POST /a-b?c=//%61", "POST /a-b/"]);
-    expect(warn.mock.calls).toEqual([
-      [expect.stringContaining("ambiguousPaths"), expect.anything()],
-    ]);
   });
 
   it("are forwarded unchanged by a server's only listener, also for upgrades", async () => {

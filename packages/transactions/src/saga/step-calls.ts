@@ -1,5 +1,4 @@
 /** Calls the application's steps and compensations, and converts values on the way in and out. */
-import { isDeepStrictEqual } from "node:util";
 import { withTimeout } from "@quorate/runtime";
 import { describeValue, messageOf } from "@quorate/runtime/options/internal";
 import { decodeValue, encodeValue } from "../stored-value.ts";
@@ -48,9 +47,7 @@ export class StepCalls {
     let isRunning = true;
     const call = async (callSignal: LazySignal): Promise<StoredResult> => {
       try {
-        const values = this.#values(results);
-        const result = await step.run(this.#context(name, values, callSignal));
-        if (this.#isChanged(values, results)) this.#warnOfChange(name);
+        const result = await step.run(this.#context(name, this.#values(results), callSignal));
         return this.#store(name, result);
       } finally {
         isRunning = false;
@@ -137,24 +134,9 @@ export class StepCalls {
     };
   }
 
-  #isChanged(values: Values, results: Results): boolean {
-    const canChange = typeof values.input === "object" || Object.keys(values.results).length > 0;
-    return canChange && !isDeepStrictEqual(values, this.#values(results));
-  }
-
   #values(results: Results): Values {
     const { results: values, unstored } = splitResults(results);
     return { input: decodeValue(this.#input), results: withUnstored(values, unstored) };
-  }
-
-  #warnOfChange(name: string): void {
-    const message =
-      `${this.#label(name)} modified its input or results. Later steps do not see the change; ` +
-      "return the value from the step instead";
-    this.#environment.warn("QUORATE_SAGA_MISTAKE", `change ${this.#label(name)}`, message, {
-      saga: this.#ref.saga,
-      step: name,
-    });
   }
 
   #label(name: string): string {
