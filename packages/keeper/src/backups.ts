@@ -1,8 +1,7 @@
 // A backup is a snapshot in a file. A restore sends its znodes through the log.
 import type { ReplicatedLog } from "@quorate/replication";
 import { type Clock, type FileSystem, FileSystemError, pause, type Random } from "@quorate/runtime";
-import { createFile, emitWarning } from "@quorate/runtime/internal";
-import { readChunks } from "@quorate/runtime/internal";
+import { createFile, emitWarning, openFile, readChunks } from "@quorate/runtime/internal";
 import { is, messageOf } from "@quorate/runtime/options/internal";
 import { createHash } from "node:crypto";
 import { encodeEntry, type RestoreStep } from "./core/entries.ts";
@@ -163,13 +162,9 @@ async function readSource(fileSystem: FileSystem, path: string): Promise<Source>
 }
 
 async function readBackup(fileSystem: FileSystem, path: string): Promise<Source> {
-  const file = await fileSystem.open(path, { readOnly: true });
-  try {
-    const { tree, zxid } = await readSnapshot(readChunks(file));
-    return { nodes: tree.nodes, zxid, warnings: [] };
-  } finally {
-    await file.close();
-  }
+  await using file = await openFile(fileSystem, path, { readOnly: true });
+  const { tree, zxid } = await readSnapshot(readChunks(file));
+  return { nodes: tree.nodes, zxid, warnings: [] };
 }
 
 async function send(

@@ -11,11 +11,7 @@ export function endpointUrl({ url, host, port }: Endpoint): string {
 
 /** Returns the endpoint's URL without credentials, which undici would show in its events. */
 export function endpointOrigin(endpoint: Endpoint): string {
-  const known = origins.get(endpoint);
-  if (known !== undefined) return known;
-  const origin = withoutCredentials(endpointUrl(endpoint));
-  origins.set(endpoint, origin);
-  return origin;
+  return origins.getOrInsertComputed(endpoint, (each) => withoutCredentials(endpointUrl(each)));
 }
 
 function withoutCredentials(url: string): string {

@@ -53,11 +53,10 @@ export class PermitWatchers {
 
   get(queue: string, total: number): PermitWatcher {
     const key = `${total}/${queue}`;
-    const watcher =
-      this.#watchers.get(key) ??
-      new PermitWatcher(this.#env, queue, total, () => this.#watchers.delete(key));
-    this.#watchers.set(key, watcher);
-    return watcher;
+    return this.#watchers.getOrInsertComputed(
+      key,
+      () => new PermitWatcher(this.#env, queue, total, () => this.#watchers.delete(key)),
+    );
   }
 
   hasWaiters(queue: string, total: number): boolean {

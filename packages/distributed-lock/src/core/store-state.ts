@@ -90,9 +90,7 @@ export class StoreState {
       const token = ++this.#lastToken;
       contender = { queue, sessionId, id, role, metadata, token, ref: String(token) };
       session.contenders.set(place, contender);
-      const others = this.#queues.get(queue);
-      if (others) others.push(contender);
-      else this.#queues.set(queue, [contender]);
+      this.#queues.getOrInsert(queue, []).push(contender);
       this.#changes.push({ kind: "joined", queue });
     }
     const { token, ref } = contender;

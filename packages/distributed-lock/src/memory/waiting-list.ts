@@ -7,8 +7,7 @@ export class WaitingList {
   /** Resolves at the next `wake(name)`. Rejects with the signal's reason if it aborts first. */
   async wait(name: string, { signal }: StoreCall = {}): Promise<void> {
     signal?.throwIfAborted();
-    const waiting = this.#waiting.get(name) ?? new Set();
-    this.#waiting.set(name, waiting);
+    const waiting = this.#waiting.getOrInsertComputed(name, () => new Set());
     await new Promise<void>((resolve, reject) => {
       const leave = (): void => {
         signal?.removeEventListener("abort", abort);

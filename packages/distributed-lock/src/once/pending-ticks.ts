@@ -18,8 +18,8 @@ export class PendingTicks {
     run: (advice: LongWaitAdvice) => Promise<R>,
   ): Promise<R> {
     const call: Call = { tick };
-    const calls = this.#jobs.get(job) ?? new Set();
-    this.#jobs.set(job, calls.add(call));
+    const calls = this.#jobs.getOrInsertComputed(job, () => new Set());
+    calls.add(call);
     try {
       return await run(() => advise(call, calls));
     } finally {

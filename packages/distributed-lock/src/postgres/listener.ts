@@ -35,8 +35,7 @@ export class Listener {
    * function that unsubscribes, once the server has executed `LISTEN`.
    */
   async listen(channel: string, wake: () => void): Promise<() => void> {
-    const subscribers = this.#subscribers.get(channel) ?? new Set();
-    this.#subscribers.set(channel, subscribers.add(wake));
+    this.#subscribers.getOrInsertComputed(channel, () => new Set()).add(wake);
     const unsubscribe = (): void => this.#unsubscribe(channel, wake);
     try {
       // Sent even if the channel has other subscribers, because their LISTEN may be in flight.

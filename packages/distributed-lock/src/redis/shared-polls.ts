@@ -51,8 +51,7 @@ export class SharedPolls {
   }
 
   async #poll(queue: string, member: Member): Promise<number | undefined> {
-    const group = this.#queues.get(queue) ?? { all: new Set<Member>(), added: [] };
-    this.#queues.set(queue, group);
+    const group = this.#queues.getOrInsertComputed(queue, () => ({ all: new Set(), added: [] }));
     if (!group.all.has(member)) {
       group.all.add(member);
       group.added.push(member);

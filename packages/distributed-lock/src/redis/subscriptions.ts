@@ -109,11 +109,10 @@ class SubscriberConnection {
 
   async listen(name: string, wake: () => void, signal?: AbortSignal): Promise<() => void> {
     const channel = (await this.#opened) + name;
-    const subscription = this.#subscriptions.get(channel) ?? {
+    const subscription = this.#subscriptions.getOrInsertComputed(channel, () => ({
       waiters: new Set(),
       subscribed: this.#subscriber.subscribe(channel),
-    };
-    this.#subscriptions.set(channel, subscription);
+    }));
     this.#unused.delete(channel);
     const waiter = (): void => wake();
     subscription.waiters.add(waiter);

@@ -137,9 +137,7 @@ export function sizeOf(path: string, node: Znode | undefined): number {
 }
 
 export function addTo<K, V>(index: Map<K, Set<V>>, key: K, value: V): void {
-  const values = index.get(key);
-  if (values) values.add(value);
-  else index.set(key, new Set([value]));
+  index.getOrInsertComputed(key, () => new Set()).add(value);
 }
 
 export function removeFrom<K, V>(index: Map<K, Set<V>>, key: K, value: V): void {

@@ -57,9 +57,7 @@ export class WriteQueue {
   }
 
   add(operation: Operation): void {
-    const operations = this.#waiting.get(operation.connection);
-    if (operations) operations.push(operation);
-    else this.#waiting.set(operation.connection, [operation]);
+    this.#waiting.getOrInsert(operation.connection, []).push(operation);
     this.#waitingBytes += sizeOf(operation);
     if (!this.#isSending) void this.#sendAll();
   }

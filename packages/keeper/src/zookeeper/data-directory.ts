@@ -1,5 +1,6 @@
 // Reads ZooKeeper's data as ZooKeeper does at its start: a snapshot, and the logs that follow it.
 import { type FileSystem, FileSystemError } from "@quorate/runtime";
+import { openFile } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { basename, dirname, join } from "node:path";
 import type { Znode } from "../core/tree.ts";
@@ -140,15 +141,11 @@ async function readFile(
   path: string,
   maxBytes = Infinity,
 ): Promise<Buffer> {
-  const file = await fileSystem.open(path, { readOnly: true });
-  try {
-    const bytes = Buffer.alloc(Math.min(await file.size(), maxBytes));
-    for (let at = 0; at < bytes.length; at += READ_BYTES)
-      await file.read(bytes.subarray(at, at + READ_BYTES), at);
-    return bytes;
-  } finally {
-    await file.close();
-  }
+  await using file = await openFile(fileSystem, path, { readOnly: true });
+  const bytes = Buffer.alloc(Math.min(await file.size(), maxBytes));
+  for (let at = 0; at < bytes.length; at += READ_BYTES)
+    await file.read(bytes.subarray(at, at + READ_BYTES), at);
+  return bytes;
 }
 
 function startsEpoch(zxid: number): boolean {

@@ -70,8 +70,10 @@ export class KeyedLanes {
   }
 
   tableOf({ id, members }: Place): KeyedChooser {
-    let owners = this.#owners.get(id);
-    if (!owners) this.#owners.set(id, (owners = { table: this.#createOwners(), version: 0 }));
+    const owners = this.#owners.getOrInsertComputed(id, () => ({
+      table: this.#createOwners(),
+      version: 0,
+    }));
     if (owners.version !== this.#version) {
       owners.table.update({
         slots: Int32Array.from(members, ({ slot }) => slot),

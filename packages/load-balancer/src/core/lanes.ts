@@ -241,8 +241,7 @@ export class Lanes {
     const total = plans.reduce((sum, { share }) => sum + share, 0);
     let cumulativeShare = 0;
     this.#lanes = plans.map(({ name, slots, share }) => {
-      let chooser = this.#choosers.get(name);
-      if (chooser === undefined) this.#choosers.set(name, (chooser = this.#createChooser()));
+      const chooser = this.#choosers.getOrInsertComputed(name, this.#createChooser);
       const candidates = { slots: Int32Array.from(slots), count: slots.length };
       chooser.update(candidates);
       cumulativeShare += share / total;
@@ -252,8 +251,7 @@ export class Lanes {
 
   #tableOf(lane: Lane): KeyedChooser {
     if (lane.table) return lane.table;
-    const table = this.#tables.get(lane.name) ?? this.#createTable();
-    this.#tables.set(lane.name, table);
+    const table = this.#tables.getOrInsertComputed(lane.name, this.#createTable);
     table.update(lane.candidates);
     return (lane.table = table);
   }

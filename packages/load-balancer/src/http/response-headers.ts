@@ -77,9 +77,7 @@ export function writeHead(
   for (let at = 0; at < headers.length; at += 2) {
     const name = headers[at] as string;
     const value = headers[at + 1] as string;
-    const known = fields.get(name.toLowerCase());
-    if (known) known.values.push(value);
-    else fields.set(name.toLowerCase(), { name, values: [value] });
+    fields.getOrInsert(name.toLowerCase(), { name, values: [] }).values.push(value);
   }
   // Node.js decodes a Content-Disposition that follows the length as UTF-8, so the length goes last.
   const length = fields.get("content-length");

@@ -28,9 +28,7 @@ const instances = new WeakMap<MysqlPool, MysqlConnections>();
 
 /** Returns the connections of `pool`, which all participants and decision stores share. */
 export function connectionsOf(pool: MysqlPool): MysqlConnections {
-  const connections = instances.get(pool) ?? new MysqlConnections(pool);
-  instances.set(pool, connections);
-  return connections;
+  return instances.getOrInsertComputed(pool, () => new MysqlConnections(pool));
 }
 
 /**

@@ -45,8 +45,7 @@ export function bindKnex<Knex extends BindableKnex>(
     throw new TransactionsError("invalid-option", message);
   }
   const path = String(knex.client.searchPath ?? "");
-  const paths: SearchPaths = searchPaths.get(handle) ?? { all: new Set() };
-  searchPaths.set(handle, paths);
+  const paths = searchPaths.getOrInsertComputed(handle, () => ({ all: new Set() }));
   // Knex sets `searchPath` on each connection that it opens. Here it must end with the branch.
   const setSearchPath = (connection: Connection): Promise<unknown> =>
     knex.client.setSchemaSearchPath({

@@ -347,9 +347,7 @@ export async function inTransaction<T>(
 }
 
 function retainedIn(pool: PostgresPool): Map<string, PostgresBranch> {
-  const branches = retained.get(pool) ?? new Map<string, PostgresBranch>();
-  retained.set(pool, branches);
-  return branches;
+  return retained.getOrInsertComputed(pool, () => new Map());
 }
 
 /** Returns an expression that makes the current transaction wait for the disk when it commits. */

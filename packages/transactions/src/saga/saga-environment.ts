@@ -79,9 +79,7 @@ export class SagaEnvironment {
 
   /** @param saga The name of a saga that this process defines. */
   meterOf(saga: string): SagaMeter {
-    let meter = this.#meters.get(saga);
-    if (!meter) this.#meters.set(saga, (meter = new SagaMeter(saga, this.clock)));
-    return meter;
+    return this.#meters.getOrInsertComputed(saga, () => new SagaMeter(saga, this.clock));
   }
 
   restart(): void {

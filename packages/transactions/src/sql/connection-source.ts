@@ -337,9 +337,7 @@ export class ConnectionSource<Connection> {
 }
 
 function ownerOf(signal: AbortSignal): Owner {
-  const owner = owners.get(signal) ?? { held: 0, promotions: new Set() };
-  owners.set(signal, owner);
-  return owner;
+  return owners.getOrInsertComputed(signal, () => ({ held: 0, promotions: new Set() }));
 }
 
 /** Counts the lease for its transaction, and makes `release` idempotent. */

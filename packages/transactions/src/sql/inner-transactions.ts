@@ -157,7 +157,7 @@ export class InnerTransactions {
     return new Promise((start) => {
       const waiter = { session, isInner, start };
       this.#waiting.add(waiter);
-      this.#waitingIn.set(session, (this.#waitingIn.get(session) ?? new Set()).add(waiter));
+      this.#waitingIn.getOrInsertComputed(session, () => new Set()).add(waiter);
       if (!this.#isBusy) this.#watchForStall();
     });
   }
@@ -167,8 +167,7 @@ export class InnerTransactions {
     const eligible = exclusive ? this.#waitingIn.get(exclusive) : this.#waiting;
     if (!eligible?.size)
       return this.#waiting.size > 0 ? this.#watchForStall() : this.#onDrained?.();
-    const cursor = this.#cursors.get(eligible) ?? eligible.values();
-    this.#cursors.set(eligible, cursor);
+    const cursor = this.#cursors.getOrInsertComputed(eligible, () => eligible.values());
     const waiter = cursor.next().value!;
     // The waiter is also in a second set, whose iterator is not advancing. Drop that iterator,
     // because it would keep alive every hash table that the set discards when it is rehashed.
