@@ -12,7 +12,6 @@ import { type NodeInfo, nodeInfos, type NodeSpec } from "./node.ts";
 import { type Profile, PROFILES } from "./profiles.ts";
 import { createRendezvous } from "./rendezvous.ts";
 import { createRing } from "./ring.ts";
-import { textTable } from "./text-table.ts";
 import { validate } from "./validate.ts";
 
 declare const performance: { now(): number };
@@ -202,4 +201,23 @@ function comparisonTable(rows: readonly ComparisonRow[], skipped: Comparison["sk
   const advice = rows.map((result) => `${result.algorithm}: ${result.profile.takeWhen}`);
   const omissions = skipped.map(({ algorithm, reason }) => `${algorithm}: skipped, ${reason}`);
   return [figures, "", ...advice, ...omissions].join("\n");
+}
+
+/** Formats a text table with the first column left-aligned and the others right-aligned. */
+function textTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  const lines = [head, ...rows];
+  const widths = head.map((_, column) =>
+    lines.reduce((max, line) => Math.max(max, line[column]?.length ?? 0), 0),
+  );
+  return lines
+    .map((line) =>
+      line
+        .map((cell, column) => {
+          const width = widths[column] as number;
+          return column === 0 ? cell.padEnd(width) : cell.padStart(width);
+        })
+        .join("  ")
+        .trimEnd(),
+    )
+    .join("\n");
 }

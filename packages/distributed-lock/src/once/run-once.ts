@@ -12,7 +12,6 @@ import { SIGNAL_RULES, validate, WAIT_RULES } from "../options.ts";
 import type { ListOptions, Lock } from "../recipes/lock.ts";
 import { requestStore, STORE_BACKOFF } from "../request.ts";
 import type { StoreCall } from "../store/coordination-store.ts";
-import { runObserved } from "./observed-body.ts";
 
 /** Options for `Locks.once`. */
 export interface OnceOptions extends WaitOptions {
@@ -205,4 +204,34 @@ function throwIfLost(held: HeldLock): void {
   if (held.signal.reason instanceof LockError) throw held.signal.reason;
   const message = `the body of once("${held.name}") released its lock, so the tick did not complete`;
   throw new LockError("invalid-option", message);
+}
+
+/** The outcome of a body that returned. */
+interface Returned<R> {
+  readonly value: R;
+  /** False if the body may have noticed that its lock was lost, and skipped part of its work. */
+  readonly isFinished: boolean;
+}
+
+/**
+ * Runs a body, and observes whether it reads `validUntil`. A body that blocks the event loop
+ * loses its lock without noticing, because its signal aborts only when timers run again.
+ */
+async function runObserved<R>(
+  held: HeldLock,
+  body: (held: HeldLock) => Promise<R> | R,
+): Promise<Returned<R>> {
+  let hasReadDeadline = false;
+  const value = await body(
+    new Proxy(held, {
+      get: (target, key) => {
+        hasReadDeadline ||= key === "validUntil";
+        const member: unknown = Reflect.get(target, key);
+        return typeof member === "function" ? (member.bind(target) as unknown) : member;
+      },
+    }),
+  );
+  // `isValid` and `check` abort the signal when they find a loss, but `validUntil` does not.
+  const isLossVisible = hasReadDeadline ? !held.isValid : held.signal.aborted;
+  return { value, isFinished: !isLossVisible };
 }

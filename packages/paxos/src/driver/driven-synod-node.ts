@@ -20,7 +20,6 @@ import { PaxosError, validate } from "../paxos-error.ts";
 import type { SynodStorage } from "../storage/synod-storage.ts";
 import { Admission } from "./admission.ts";
 import { failureChannel, messageChannel } from "./channels.ts";
-import { explain } from "./explain.ts";
 import type { SynodMetrics, SynodNode, SynodStatus } from "./synod-node.ts";
 import { Waiters } from "./waiters.ts";
 import { SYNOD_METRICS } from "../metric-tables.ts";
@@ -262,4 +261,27 @@ export class DrivenSynodNode implements SynodNode {
 /** Copies bytes and keeps their class. `Buffer`'s own `slice` would share the memory. */
 function copyOf(value: Uint8Array): Uint8Array {
   return Uint8Array.prototype.slice.call(value);
+}
+
+/** Returns human-readable reasons why the node does not know the chosen value yet. */
+function explain(
+  { nodeId, phase, ballot, votes, isChosen }: SynodStatus,
+  admissionWait: string | undefined,
+): string[] {
+  if (phase === "stopped") return [`${nodeId} is not running`];
+  if (isChosen) return [];
+  const reasons: string[] = [];
+  if (admissionWait) reasons.push(admissionWait);
+  else if (!votes)
+    reasons.push(`${nodeId} does not vote: its data was lost, or it is not an acceptor`);
+  if (phase === "idle") reasons.push(`${nodeId} has not proposed or learned a value`);
+  if (phase === "backoff")
+    reasons.push(`${nodeId} was preempted by a higher ballot and will retry`);
+  if (ballot && phase === "prepare") {
+    reasons.push(`ballot ${formatBallot(ballot)} waits for a phase-1 quorum to promise`);
+  }
+  if (ballot && phase === "accept") {
+    reasons.push(`ballot ${formatBallot(ballot)} waits for a phase-2 quorum to accept`);
+  }
+  return reasons;
 }
