@@ -22,12 +22,22 @@ const METRICS: MetricTable<Rendered> = {
   treeBytes: ["gauge", "Approximate memory of the znodes. Writes fail at 2 GiB."],
 };
 
+/** The gauges of a member that a pending restore changes. */
+type Readiness = Pick<MemberMetrics, "isCaughtUp" | "problems">;
+
+const READINESS: MetricTable<Readiness> = {
+  isCaughtUp: ["gauge", "Whether the node has a leader and has applied the committed entries."],
+  problems: ["gauge", "Lines that explain() returns."],
+};
+
 export function keeperMetrics(
   member: MemberMetrics,
   server: ServerMetrics,
+  readiness: Readiness,
 ): MemberMetrics & ServerMetrics {
-  return describeMetrics({ ...member, ...server }, (writer) => {
+  return describeMetrics({ ...member, ...readiness, ...server }, (writer) => {
     writer.include(member);
+    writer.table("quorate_node", READINESS, readiness); // Replaces the member's values.
     const latencyMs = server.totalLatencyMs;
     writer.table<Rendered>("quorate_keeper", METRICS, { ...server, latencyMs });
   });

@@ -3,6 +3,7 @@ import {
   type Consensus,
   type Member,
   type MemberDependencies,
+  type MemberHealth,
   type MemberMetrics,
   type MemberOptions,
   startMember,
@@ -222,26 +223,28 @@ export async function launchKeeper(
   if (!member.health().isAlive) stopServing();
   const takeOwnBackup = (): Promise<AsyncIterable<Uint8Array>> =>
     takeBackup(member.log, server.acceptsSessions);
-  const memberMetrics = member.metrics.bind(member);
-  const memberHealth = member.health.bind(member);
-  const memberProblems = member.explain.bind(member);
-  const keeper = Object.assign(member, {
+  const health = (): MemberHealth => {
+    const { isAlive, isCaughtUp } = member.health();
+    return { isAlive, isCaughtUp: isCaughtUp && server.isRestored };
+  };
+  const explain = (): string[] => {
+    const waiting = `clients wait until the ensemble holds a restore of ${source ?? "its data"}`;
+    return server.isRestored ? member.explain() : [...member.explain(), waiting];
+  };
+  const keeper: Keeper = {
+    ...delegateTo(member),
     clientAddress: formatAddress({ host, port: listener.port }),
     port: listener.port,
-    metrics: () => keeperMetrics(memberMetrics(), server.metrics()),
-    health() {
-      const health = memberHealth();
-      return { ...health, isCaughtUp: health.isCaughtUp && server.isRestored };
-    },
-    explain: () => [
-      ...memberProblems(),
-      ...(server.isRestored
-        ? []
-        : [`clients wait until the ensemble holds a restore of ${source ?? "its data"}`]),
-    ],
-    backup: (path: string) => backUp(takeOwnBackup, path, env),
-    restore: (path: string) => restore(member.log, path, env),
-  });
+    health,
+    explain,
+    metrics: () =>
+      keeperMetrics(member.metrics(), server.metrics(), {
+        isCaughtUp: Number(health().isCaughtUp),
+        problems: explain().length,
+      }),
+    backup: (path) => backUp(takeOwnBackup, path, env),
+    restore: (path) => restore(member.log, path, env),
+  };
   const prepare = async (): Promise<boolean> => {
     const wasNeeded = source !== undefined && (await restoreOnce(member.log, source, env));
     server.acceptsSessions = true;
@@ -251,6 +254,21 @@ export async function launchKeeper(
     keeper,
     ready: prepare(),
     takeBackup: takeOwnBackup,
+  };
+}
+
+/** Returns the parts of a member that a keeper does not change. Only tests use `log`. */
+function delegateTo(member: Member): Omit<Member, "transport" | "health" | "explain" | "metrics"> {
+  return {
+    address: member.address,
+    log: member.log,
+    members: () => member.members(),
+    leave: (options) => member.leave(options),
+    remove: (address, options) => member.remove(address, options),
+    onError: (listener) => member.onError(listener),
+    reloadTls: (tls) => member.reloadTls(tls),
+    stop: () => member.stop(),
+    [Symbol.asyncDispose]: () => member.stop(),
   };
 }
 

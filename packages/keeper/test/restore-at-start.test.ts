@@ -1,5 +1,6 @@
 import { paxosConsensus } from "@quorate/paxos/log";
 import { raftConsensus } from "@quorate/raft";
+import { renderMetrics } from "@quorate/runtime/metrics";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
 import { beforeAll, expect, it, onTestFinished } from "vitest";
@@ -53,6 +54,10 @@ it("serves no client and no backup during the restore, and continues it after a 
   await expect(RawClient.open(unaware.port)).rejects.toThrow("closed");
   expect(unaware.health().isCaughtUp).toBe(false);
   expect(unaware.explain()).toContainEqual(expect.stringContaining("restore"));
+  expect(unaware.metrics()).toMatchObject({ isCaughtUp: 0, problems: unaware.explain().length });
+  expect(renderMetrics(unaware).match(/^quorate_node_\w*caught_up.*/gm)).toEqual([
+    expect.stringMatching(/ 0$/),
+  ]);
   await unaware.stop();
   expect(await namesOf(await startTestKeeper(options, { fileSystem }))).toEqual(NAMES);
 });
