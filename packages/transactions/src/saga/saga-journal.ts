@@ -83,8 +83,8 @@ export interface ClaimAge {
 }
 
 /**
- * Release 0.2.0 would repeat a step under another idempotency key. It does not resume a saga that
- * lists a step which it does not define, and quotes the step's name in its error.
+ * The first item of a stored step list, which readers skip. It makes release 0.2.0 refuse the saga
+ * by name, instead of repeating a step under another idempotency key.
  */
 const NAMED_KEYS_STEP = "(needs a release after 0.2.0)";
 const OPEN_SAGAS = "saga/open/";
