@@ -55,9 +55,8 @@ it("serves no client and no backup during the restore, and continues it after a 
   expect(unaware.health().isCaughtUp).toBe(false);
   expect(unaware.explain()).toContainEqual(expect.stringContaining("restore"));
   expect(unaware.metrics()).toMatchObject({ isCaughtUp: 0, problems: unaware.explain().length });
-  expect(renderMetrics(unaware).match(/^quorate_node_\w*caught_up.*/gm)).toEqual([
-    expect.stringMatching(/ 0$/),
-  ]);
+  const text = await renderMetrics({ keeper: unaware });
+  expect(text.match(/^quorate_node_\w*caught_up.*/gm)).toEqual([expect.stringMatching(/ 0$/)]);
   await unaware.stop();
   expect(await namesOf(await startTestKeeper(options, { fileSystem }))).toEqual(NAMES);
 });
