@@ -11,6 +11,7 @@ import { is } from "@quorate/runtime/options/internal";
 import { describeMetrics } from "@quorate/runtime/metrics/internal";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { AcceptorState } from "../core/acceptor-state.ts";
+import { formatBallot } from "../core/ballot.ts";
 import type { Write } from "../core/persistence.ts";
 import type { Message } from "../core/synod/message.ts";
 import { decodeMessage, encodeMessage } from "../core/synod/message-codec.ts";
