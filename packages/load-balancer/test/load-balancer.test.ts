@@ -247,7 +247,7 @@ describe("health", () => {
     const { balancer, clock, events } = setUp(fleet, { healthCheck }, fixedRandom(0));
     await balancer.start();
     sick.add("e1");
-    await clock.advance(2_000);
+    await clock.advance(1_000); // The first check starts immediately.
     expect(events).toEqual([]);
     await clock.advance(1_000);
     expect(events).toMatchObject([

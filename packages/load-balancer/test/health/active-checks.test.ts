@@ -16,7 +16,7 @@ function checking(check: HealthCheck): {
   const checks = new ActiveChecks(
     { ...options, ...thresholds },
     clock,
-    fixedRandom(0),
+    fixedRandom(0), // The first check starts immediately, and intervals are exact.
     ({ id, port }, healthy, reason) => verdicts.push(`${id}:${port} ${healthy}: ${reason}`),
   );
   return { checks, clock, verdicts };
@@ -33,7 +33,7 @@ describe("active checks", () => {
       return hangs ? new Promise(() => undefined) : Promise.resolve();
     });
     checks.watch([a]);
-    await clock.advance(100 + 50 + 100 + 50);
+    await clock.advance(50 + 100 + 50);
     expect(started).toBe(2);
     expect(verdicts).toEqual(["a:1 false: 2 checks failed, the last one: timed out after 50 ms"]);
     hangs = false;
@@ -48,7 +48,7 @@ describe("active checks", () => {
       () => new Promise((_resolve, reject) => late.push(reject)),
     );
     checks.watch([a]);
-    await clock.advance(160);
+    await clock.advance(60);
     for (const reject of late) reject(new Error("at last"));
     await clock.advance(1);
     expect(verdicts).toEqual([]);
@@ -69,9 +69,9 @@ describe("active checks", () => {
     const ports: number[] = [];
     const { checks, clock } = checking(async ({ port }) => void ports.push(port));
     checks.watch([a]);
-    await clock.advance(100);
+    await clock.advance(99);
     checks.watch([{ ...a, port: 2 }]);
-    await clock.advance(100);
+    await clock.advance(99);
     expect(ports).toEqual([1, 2]);
     checks.stop();
   });
