@@ -17,7 +17,7 @@ import {
   parseLocation,
 } from "@quorate/runtime/s3/internal";
 import { ReplicationError } from "../../replication-error.ts";
-import { removeIfPresent, StagedFile } from "./staged-file.ts";
+import { StagedFile } from "./staged-file.ts";
 
 export interface BackupStore {
   list(): Promise<string[]>;
@@ -86,7 +86,7 @@ function directoryStore(fileSystem: FileSystem, directory: string): BackupStore 
       await fileSystem.syncDirectory(directory);
     },
     get: (name, read) => read(join(directory, name)),
-    remove: (name) => removeIfPresent(fileSystem, join(directory, name)),
+    remove: (name) => ifExists(fileSystem.remove(join(directory, name))),
   };
 }
 

@@ -1,9 +1,11 @@
 import { join } from "node:path";
-import { type File, type FileSystem, FileSystemError } from "@quorate/runtime";
+import type { FileSystem } from "@quorate/runtime";
 import {
   ENCRYPTED_HEAD_BYTES,
   encrypts,
+  ifExists,
   isEncryptedHead,
+  openFile,
   readChunks,
   replaceFile,
 } from "@quorate/runtime/internal";
@@ -31,15 +33,13 @@ export class StagedFile {
     create: (path: string) => Promise<void>,
     send: (chunks: AsyncIterable<Uint8Array>, bytes: number) => Promise<void>,
   ): Promise<void> {
-    let file: File | undefined;
-    await removeIfPresent(this.#fileSystem, this.#path);
+    await ifExists(this.#fileSystem.remove(this.#path));
     try {
       await create(this.#path);
-      file = await this.#disk.open(this.#path, { readOnly: true });
+      await using file = await openFile(this.#disk, this.#path, { readOnly: true });
       await send(readChunks(file), await file.size());
     } finally {
-      await file?.close();
-      await removeIfPresent(this.#fileSystem, this.#path);
+      await ifExists(this.#fileSystem.remove(this.#path));
     }
   }
 
@@ -57,15 +57,9 @@ export class StagedFile {
       const isCorrupt = error instanceof ReplicationError && error.code === "corrupt";
       throw isCorrupt ? corruptBackup(source, error) : error;
     } finally {
-      await removeIfPresent(this.#fileSystem, this.#path);
+      await ifExists(this.#fileSystem.remove(this.#path));
     }
   }
-}
-
-export async function removeIfPresent(fileSystem: FileSystem, path: string): Promise<void> {
-  await fileSystem.remove(path).catch((error: unknown) => {
-    if (!(error instanceof FileSystemError && error.code === "not-found")) throw error;
-  });
 }
 
 function belowEncryption(fileSystem: FileSystem): FileSystem {
