@@ -32,6 +32,7 @@ export interface FileCheckpointsOptions {
    * this many files and about twice the size of the state.
    *
    * @default 12
+   * @internal
    */
   readonly maxLayers?: number;
   /** The run's `codec`, if it has one. @default V8's structured clone */

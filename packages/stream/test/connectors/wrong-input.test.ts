@@ -142,7 +142,6 @@ describe("connectors reject wrong arguments immediately:", () => {
     ["retryMs must be", () => sseSource({ url, decode: String, retryMs: wrong("1000") })],
     ["decode must be a function", () => webSocketSource(wrong({ url }))],
     ["replayBytes must be", () => sseSink({ replayBytes: NaN })],
-    ["socketBytes must be", () => webSocketSink({ socketBytes: 0 })],
     ["pool must be a pg.Pool, not a string", () => postgresSink(wrong("postgres://"), { write })],
     ["write must be a function", () => postgresSink(new pg.Pool(), wrong({}))],
     ["guarantee must be", () => postgresSink(new pg.Pool(), { write, guarantee: wrong("once") })],

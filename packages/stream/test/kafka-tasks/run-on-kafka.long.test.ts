@@ -613,6 +613,14 @@ describe("a broadcast stream", () => {
 });
 
 describe("runOnKafka", () => {
+  it("fails if the cluster has fewer brokers than changelogReplicas", async () => {
+    const input = await topicOf([]);
+    const app = await application((pipeline) => countByDistrict(pipeline.from(source(input))));
+    await expect(app.start({ changelogReplicas: 2 })).rejects.toThrow(
+      `create topic ${app.name}-changelog`,
+    );
+  });
+
   it("counts late, invalid and skipped records, and warns of them", async () => {
     const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     const input = await topicOf([100, 1, 2].map((atMs) => ({ ...north("a"), atMs })));

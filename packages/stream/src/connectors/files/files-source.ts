@@ -67,7 +67,7 @@ export interface FilesSourceOptions<T> {
    * @default 64
    */
   readonly maxOpenFiles?: number;
-  /** Size of one read, and of the buffer of each open file. @default 256 KiB */
+  /** Size of one read, and of the buffer of each open file. @default 256 KiB @internal */
   readonly readBytes?: number;
   /** Maximum size of a record. A larger one is invalid, and is not buffered. @default 1 MiB */
   readonly maxRecordBytes?: number;
@@ -149,7 +149,7 @@ const DEPENDENCY_RULES: OptionRules<FilesSourceDependencies> = {
  * it late. A file with such records holds the watermark at its oldest record until it has been
  * read, within these limits:
  *
- * - The first 256 KiB of text (or `readBytes`, if larger) are checked. The check continues, up to
+ * - The first 256 KiB of text are checked. The check continues, up to
  *   64 MiB, while over a quarter of the records are out of order. A file that is not checked to its
  *   end counts as sorted.
  * - In a mostly sorted file, a record that is over a week older than the first one is ignored.

@@ -19,6 +19,9 @@ import {
   PartitionReader,
 } from "./partition-reader.ts";
 
+/** Maximum bytes of a fetch response. At most two per broker are in memory. */
+const MAX_RESPONSE_BYTES = 2 ** 23;
+
 /** A source that is ahead of another pauses only between batches. */
 const BATCH_RECORDS = 1_024;
 /** An asynchronous `decode` ends its batch after this time, so that results and checkpoints continue. */
@@ -122,12 +125,17 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     const {
       maxWaitMs = 500,
       maxPartitionBytes = 2 ** 20,
-      maxResponseBytes = 2 ** 23,
       discoverEveryMs = 60_000,
     } = this.#options;
     const { afterLoss = "fail", isolation } = this.#options;
     const isReadCommitted = isolation !== "uncommitted";
-    const limits = { maxWaitMs, maxPartitionBytes, maxResponseBytes, isReadCommitted, afterLoss };
+    const limits = {
+      maxWaitMs,
+      maxPartitionBytes,
+      maxResponseBytes: MAX_RESPONSE_BYTES,
+      isReadCommitted,
+      afterLoss,
+    };
     const clock = this.#followsClock ? this.#clock : undefined;
     const reader = new PartitionReader(this.#client, this.#cursors, { ...limits, clock });
     const reports = this.#reportsBacklogs ? new BacklogReports(reader) : undefined;

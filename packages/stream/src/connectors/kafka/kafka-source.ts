@@ -86,10 +86,8 @@ export interface KafkaSourceOptions<
   readonly discoverEveryMs?: number;
   /** How long a broker holds a fetch request while it has no records, in ms. @default 500 */
   readonly maxWaitMs?: number;
-  /** Maximum bytes of one partition in a fetch response. @default 1 MiB */
+  /** Maximum bytes of one partition in a fetch response. @default 1 MiB @internal */
   readonly maxPartitionBytes?: number;
-  /** Maximum bytes of a fetch response. At most two per broker are in memory. @default 8 MiB */
-  readonly maxResponseBytes?: number;
 }
 
 const FROM_TIME = is.options<{ timeMs: number }>({ timeMs: required(is.integer({ min: 0 })) });
@@ -112,7 +110,6 @@ const RULES: OptionRules<KafkaSourceOptions<unknown, BrokerAddress>> = {
   discoverEveryMs: is.either(is.positiveNumber, is.oneOf(Infinity)),
   maxWaitMs: is.number({ min: 0 }),
   maxPartitionBytes: is.positiveNumber,
-  maxResponseBytes: is.positiveNumber,
 };
 
 /**

@@ -41,12 +41,14 @@ export interface PostgresCheckpointsOptions {
    * sources. That run cannot store a checkpoint in the meantime.
    *
    * @default 1000
+   * @internal
    */
   readonly pollIntervalMs?: number;
   /**
    * Number of layers at which the newer ones are merged, at least 2.
    *
    * @default 12
+   * @internal
    */
   readonly maxLayers?: number;
   /** The run's `codec`, if it has one. @default V8's structured clone */

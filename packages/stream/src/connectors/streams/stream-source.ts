@@ -8,7 +8,7 @@ import { type Chunks, closedBy } from "./closable.ts";
 
 /** Options for `iterableSource` and `linesSource`. */
 export interface StreamSourceOptions {
-  /** Maximum number of chunks to read ahead. At the limit, reading pauses. @default 1024 */
+  /** Maximum number of chunks to read ahead. At the limit, reading pauses. @default 1024 @internal */
   readonly maxChunks?: number;
   /**
    * A stream cannot be read twice, so a restart loses the records that were read after the last

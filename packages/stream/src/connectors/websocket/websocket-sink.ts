@@ -20,14 +20,14 @@ export interface WebSocketSinkOptions<T, Encoded = string | Uint8Array> extends 
    * @default JSON.stringify
    */
   readonly encode?: (record: T, id: string) => Encoded;
-  /** Number of bytes buffered in a socket at which sending to it pauses. @default 64 KiB */
-  readonly socketBytes?: number;
 }
+
+/** Number of bytes buffered in a socket at which sending to it pauses. */
+const SOCKET_BYTES = 2 ** 16;
 
 const RULES: OptionRules<WebSocketSinkOptions<unknown>> = {
   ...BROADCAST_RULES,
   encode: is.function,
-  socketBytes: is.number({ min: 1, max: Infinity }),
 };
 
 /** A sink that sends to WebSocket clients. */
@@ -52,7 +52,7 @@ export function webSocketSink<T>(
 ): WebSocketSink<T> {
   const checked = validate.options("webSocketSink", options, RULES);
   validate.options("webSocketSink", dependencies, CLOCK_AND_RANDOM);
-  const { encode = (record: T): string => JSON.stringify(record), socketBytes = 2 ** 16 } = checked;
+  const { encode = (record: T): string => JSON.stringify(record) } = checked;
   const toMessage = encode === String ? strictString : encode;
   const { broadcaster, sink } = broadcastSink<T>(toMessage, checked, dependencies);
   const handle = (socket: WebSocket, id?: string): void => {
@@ -67,14 +67,14 @@ export function webSocketSink<T>(
     let hasPong = true;
     let isFull = false;
     const written = (): void => {
-      if (!isFull || socket.bufferedAmount >= socketBytes) return;
+      if (!isFull || socket.bufferedAmount >= SOCKET_BYTES) return;
       isFull = false;
       client.drained();
     };
     const outlet = {
       write: ({ bytes, isText }: Frame) => {
         socket.send(bytes, { binary: !isText }, written);
-        isFull = socket.bufferedAmount >= socketBytes;
+        isFull = socket.bufferedAmount >= SOCKET_BYTES;
         return !isFull;
       },
       disconnect: () => socket.terminate(),

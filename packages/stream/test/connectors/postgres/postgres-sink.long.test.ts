@@ -47,6 +47,19 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
     expect(await (await sink.open(context)).prepare(2)).toBeUndefined();
   });
 
+  it("records its checkpoints in progressTable", async () => {
+    const sink = postgresSink<string>(pool, { write: insert, progressTable: "own_progress" });
+    await runForTest(
+      createPipeline()
+        .from(fromArray(["a"]))
+        .to(sink, "out"),
+    );
+    expect(await words()).toEqual(["a"]);
+    expect((await pool.query("SELECT FROM own_progress")).rowCount).toBe(1);
+    const { rows } = await pool.query("SELECT to_regclass('quorate_stream_progress') AS other");
+    expect(rows).toEqual([{ other: null }]);
+  });
+
   it("stages one large write in several parts, and commits no later record with them", async () => {
     const written: number[] = [];
     const sink = postgresSink<number>(pool, {

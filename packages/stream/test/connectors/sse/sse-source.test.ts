@@ -56,6 +56,17 @@ function* endless(chunk: string): Generator<string> {
 }
 
 describe("sseSource", () => {
+  it("sends its headers with every request", async () => {
+    const received: unknown[] = [];
+    await using server = await EventServer.start((request, response) => {
+      received.push(request.headers.authorization);
+      if (received.length === 1) events(response).end("id: 1\ndata: a\n\n");
+      else response.writeHead(204).end();
+    });
+    await read(server.url, { headers: { authorization: "Bearer test" } });
+    expect(received).toEqual(["Bearer test", "Bearer test"]);
+  });
+
   it("9.2.4: reconnects with the last event ID after the delay in the retry field", async () => {
     await using server = await EventServer.start((_, response) => {
       if (server.requests.length === 1) {

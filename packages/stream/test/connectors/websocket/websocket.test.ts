@@ -63,6 +63,14 @@ function letters(socket: WebSocket, path: string): void {
 }
 
 describe("webSocketSource", () => {
+  it("requests its protocols", async () => {
+    await using server = await serve((socket) => {
+      socket.send(socket.protocol);
+      socket.close(1_000);
+    });
+    expect(await read(server.url, { protocols: ["orders.v2"] })).toEqual(["orders.v2"]);
+  });
+
   it("reads text and binary messages until the server closes with 1000", async () => {
     await using server = await serve((socket) => {
       socket.on("message", (hello: Buffer) => {
