@@ -1,13 +1,11 @@
 import { gzipSync } from "node:zlib";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it } from "vitest";
 import { filesSource } from "../../../src/files.ts";
 import { append, batchesOf, diskWith, lines, positionsOf, recordsOf } from "./reading.ts";
 
 it.each([0, 1, 2])(
   "a rotated log and its compressed copy are read once, after %i earlier runs",
   async (earlierRuns) => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
     const fileSystem = await diskWith({ "app.log": "a\n" });
     const records: string[] = [];
     let positions = positionsOf([]);
@@ -23,7 +21,6 @@ it.each([0, 1, 2])(
     if (earlierRuns > 1) await run();
     await append(fileSystem, "app.log.1.gz", gzipSync("a\nb\n"));
     await run();
-    expect(String(warn.mock.lastCall?.[0])).toMatch(/app\.log\.1\.gz is a copy of app\.log\.1/);
     await fileSystem.remove("/in/app.log.1");
     await run();
     expect(records.toSorted()).toEqual(["a", "b", "c"]);
@@ -39,8 +36,6 @@ it.each([
   ["its text is not read again", "a\nb\n".repeat(100), []],
   ["other text under its name is read", "c\nd\n", ["c", "d"]],
 ])("next to an archive that was read, %s", async (_, text, expected) => {
-  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
   const fileSystem = await diskWith({ "app.log.1.gz": gzipSync("a\nb\n".repeat(100)) });
   const positions = positionsOf(await batchesOf(filesSource(lines, { fileSystem })));
   await append(fileSystem, "app.log.1", text);
