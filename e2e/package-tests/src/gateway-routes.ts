@@ -1,10 +1,10 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import { mkdtempDisposable } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 interface Server {
   addHook(name: "onRoute", hook: (route: Route) => void): void;
-  ready(): Promise<unknown>;
-  close(): Promise<unknown>;
 }
 
 interface Route {
@@ -12,19 +12,13 @@ interface Route {
   readonly url: string;
 }
 
-/** Can be called, is an empty list, and has every member, each of which is the same. */
-const ANYTHING: object = new Proxy(() => ANYTHING, {
-  get: (_, name) => (name === Symbol.iterator ? () => [].values() : ANYTHING),
-});
-
-/** The same for options that are checked to be objects. */
-const ANY_OBJECT: object = new Proxy({}, { get: () => ANYTHING });
+const SMALLEST = { nodes: 1, shards: 1, services: 1, dispatchers: 0, live: false, port: 0 };
 
 /** The HTTP routes of the reference cluster's gateway in the checkout `root`: `PUT /orders/:id`. */
 export async function gatewayRoutes(root: string): Promise<readonly string[]> {
-  const source = join(root, "packages/reference-cluster/src/gateway.ts");
-  const { createGateway } = (await import(source)) as {
-    createGateway: (options: object) => { readonly server: Server };
+  const source = join(root, "packages/reference-cluster/src/index.ts");
+  const { startCluster } = (await import(source)) as {
+    startCluster: (options: object) => Promise<AsyncDisposable>;
   };
   const routes: string[] = [];
   // Fastify tells of each server that is made, before it has its routes.
@@ -36,11 +30,8 @@ export async function gatewayRoutes(root: string): Promise<readonly string[]> {
   };
   subscribe("fastify.initialization", listen);
   try {
-    // The routes are listed, not called, so anything will do for what they call.
-    const options = { nodes: ANY_OBJECT, ring: ANYTHING, services: ANY_OBJECT, rank: ANYTHING };
-    const { server } = createGateway(options);
-    await server.ready();
-    await server.close();
+    await using directory = await mkdtempDisposable(join(tmpdir(), "gateway-routes-"));
+    await using _ = await startCluster({ ...SMALLEST, directory: directory.path });
   } finally {
     unsubscribe("fastify.initialization", listen);
   }

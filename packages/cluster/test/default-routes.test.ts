@@ -1,7 +1,8 @@
 import { startLocalKv } from "@quorate/kv/local";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { Administration } from "../src/gateway/administration/index.ts";
-import { Api, createProblemServer, respond } from "../src/gateway/http/internal.ts";
+import { Administration, createProblemServer } from "../src/gateway/administration/index.ts";
+import { respond } from "../src/gateway/http/answers.ts";
+import { Api } from "../src/gateway/http/api.ts";
 import { forwardRoutes } from "../src/gateway/forward-routes.ts";
 import { generateToken } from "../src/nodes/machines/access.ts";
 

@@ -58,8 +58,8 @@ describe("a write whose response was lost", () => {
     ["DELETE", {}, { repeatableRoutes: ["PUT /stay"] }],
     ["PATCH", {}, {}],
     ["PATCH", KEY, {}],
-    ["POST", { "idempotency-key": "" }, {}],
-    ["POST", KEY, { idempotencyKeyRoutes: [] }],
+    ["POST", { "idempotency-key": "" }, { idempotencyKeyRoutes: ["POST /stay"] }],
+    ["POST", KEY, {}],
   ])("is not retried: %s with %j and options %j", async (method, headers, options) => {
     const { send, received } = setUp({ failure: "connection-lost", options });
     expect((await send(method, { headers })).json()).toMatchObject({
@@ -71,7 +71,7 @@ describe("a write whose response was lost", () => {
 
   it.each<[string, Record<string, string>, ForwardOptions]>([
     ["PUT", {}, { repeatableRoutes: ["PUT /stay"] }],
-    ["POST", KEY, {}],
+    ["POST", KEY, { idempotencyKeyRoutes: ["POST /stay"] }],
     ["PATCH", KEY, { idempotencyKeyRoutes: ["PATCH /stay"] }],
   ])("is retried: %s with %j and options %j", async (method, headers, options) => {
     const { send, received } = setUp({ failure: "connection-lost", options });
@@ -126,18 +126,18 @@ describe("a service behind the gateway", () => {
   });
 
   it("receives end-to-end headers, but no hop-by-hop or internal ones", async () => {
-    const { send, received } = setUp({ options: { internalHeaders: ["X-User"] } });
+    const { send, received } = setUp();
     const kept = { "if-match": '"v1"', cookie: "a=1", authorization: "Bearer app", host: "hotel" };
-    const dropped = { connection: "X-Hop", "x-hop": "1", te: "trailers", "x-user": "ada" };
+    const dropped = { connection: "X-Hop", "x-hop": "1", te: "trailers" };
     await send("PUT", { headers: { ...kept, ...dropped, "quorate-order-id": "mine" } });
     expect(received[0]?.headers).toEqual({ ...kept, "user-agent": "lightMyRequest" });
   });
 
-  it("cannot be sent a header of prepare by a client, even without internalHeaders", async () => {
-    const prepare = (request) => ({ ...request, headers: { "x-id": "trusted" } });
-    const { send, received } = setUp({ options: { prepare } });
-    await send("POST", { headers: { ...KEY, "x-id": "forged" } });
-    expect(received[0]?.headers).toEqual(KEY);
+  it("receives the internal headers of a gateway's hook, which a client cannot change", async () => {
+    const { gateway, send, received } = setUp();
+    gateway.addHook("onRequest", async ({ headers }) => void (headers["quorate-id"] ??= "trusted"));
+    await send("POST", { headers: { "quorate-id": "forged", connection: "quorate-id" } });
+    expect(received[0]?.headers["quorate-id"]).toBe("trusted");
   });
 
   it.each([

@@ -20,7 +20,6 @@ interface Received {
   readonly service: string;
   readonly route: string;
   readonly order: string | undefined;
-  readonly headers: ApiRequest["headers"];
 }
 
 describe("a gateway over its services", () => {
@@ -38,8 +37,8 @@ describe("a gateway over its services", () => {
     const endpoints = behaviors.map((behavior, at) => {
       const id = `s${at + 1}`;
       const routes = ROUTES.map((route) => {
-        const handle = async ({ params, headers }: Pick<ApiRequest, "params" | "headers">) => {
-          received.push({ service: id, route, order: params["id"], headers });
+        const handle = async ({ params }: Pick<ApiRequest, "params">) => {
+          received.push({ service: id, route, order: params["id"] });
           return respond(typeof behavior === "number" ? behavior : 200, {});
         };
         return [route, { schemas: {}, handle }];
@@ -50,9 +49,11 @@ describe("a gateway over its services", () => {
     });
     const services = new BalancedServices(endpoints, memory);
     const gateway = createProblemServer();
-    const prepare = (request: ApiRequest) => ({ ...request, headers: { id: "assigned" } });
     void gateway.register(
-      forwardRoutes(services, ROUTES, { prepare, repeatableRoutes: ["PUT /orders/:id"] }),
+      forwardRoutes(services, ROUTES, {
+        idempotencyKeyRoutes: ["POST /orders"],
+        repeatableRoutes: ["PUT /orders/:id"],
+      }),
     );
     cleanUps.unshift(
       () => gateway.close(),
@@ -189,12 +190,5 @@ describe("a gateway over its services", () => {
       services.balancer.update([]);
       expect(services.status()).toMatchObject([{ state: "unregistered", picks }]);
     }
-  });
-
-  it("calls prepare only for a POST that will not be retried", async () => {
-    const { gateway } = await gatewayOver(201);
-    await post(gateway, { "idempotency-key": "k" });
-    await post(gateway);
-    expect(received.map(({ headers }) => headers["id"])).toEqual([undefined, "assigned"]);
   });
 });

@@ -4,7 +4,7 @@ import { ordersPanel } from "./orders.js";
 /** @typedef {import("../src/live/report.ts").LiveStatus} Live */
 /** @typedef {import("../src/gateway/cache-statistics.ts").CacheStatistics} CacheStatistics */
 /** @typedef {{ live?: Live, merchantCache?: CacheStatistics }} OrderState */
-/** @typedef {import("@quorate/cluster/gateway/internal").PageState & OrderState} State */
+/** @typedef {import("@quorate/cluster/administration").PageState & OrderState} State */
 
 showCluster({
   name: "Orders, on Quorate",

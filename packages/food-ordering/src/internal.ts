@@ -9,5 +9,6 @@ export { LIVE_PREFIX } from "./live/prefix.ts";
 export { mergePages, newOrder, ORDER_REQUEST_SCHEMA } from "./orders.ts";
 export { REVIEWS } from "./reviews.ts";
 export { LIVE_PROCESS_ID } from "./running-cluster.ts";
+export { orderRoutes } from "./service/routes.ts";
 export { shardStatuses } from "./status.ts";
 export { countStoredOrders } from "./stores.ts";

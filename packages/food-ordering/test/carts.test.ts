@@ -1,9 +1,11 @@
-import { Api } from "@quorate/cluster/http/internal";
+import { Api } from "@quorate/cluster/testing/internal";
 import { createLeaderlessClient, startLeaderlessNode } from "@quorate/leaderless-store";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { cartApi, Carts } from "../src/service/carts.ts";
+import { CART_ROUTES } from "../src/service/cart-routes.ts";
+import { Carts } from "../src/service/carts.ts";
+import { bindRoutes } from "../src/service/route-table.ts";
 import { MemoryShards } from "./memory-shards.ts";
 
 const NODES = ["n1", "n2", "n3"];
@@ -34,7 +36,8 @@ describe("a customer's cart", () => {
       nodes.push({ node, transport });
       const nearest = [id, ...NODES.filter((other) => other !== id)];
       const client = createLeaderlessClient({ nodes: nearest, timeoutMs: 100 }, { transport });
-      apis[id] = new Api(cartApi(new Carts(client, shards.orders)));
+      const carts = new Carts(client, shards.orders);
+      apis[id] = new Api(bindRoutes(CART_ROUTES, () => ({ carts })));
     }
   });
 

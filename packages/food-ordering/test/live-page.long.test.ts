@@ -1,10 +1,9 @@
-import { dashboardFiles } from "@quorate/cluster/gateway/internal";
+import { createProblemServer, dashboardFiles } from "@quorate/cluster/administration";
 import { KvError } from "@quorate/kv";
 import { CHROMIUM, complaintsOf, launch, WHERE_CHROMIUM } from "@quorate/test-kit/browser";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { liveRoutes } from "../src/gateway/report-routes.ts";
-import { createProblemServer } from "@quorate/cluster/http/internal";
 import type { LiveStatus } from "../src/live/report.ts";
 import { DASHBOARD } from "../src/dashboard.ts";
 

@@ -1,9 +1,10 @@
-import { Api } from "@quorate/cluster/http/internal";
+import { Api } from "@quorate/cluster/testing/internal";
 import { startLocalKv } from "@quorate/kv/local";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { MerchantCache } from "../src/service/merchant-cache.ts";
-import { merchantApi } from "../src/service/merchant-routes.ts";
+import { MERCHANT_ROUTES } from "../src/service/merchant-routes.ts";
 import { Merchants } from "../src/service/merchants.ts";
+import { bindRoutes } from "../src/service/route-table.ts";
 
 const RAMEN_YA = {
   name: "Ramen-Ya",
@@ -34,7 +35,8 @@ describe("merchants", () => {
   async function ask(service, route, { id, body, ...query } = {}) {
     const request = { params: { ...(id && { id }) }, query, headers: {} };
     const sent = body && { body: Buffer.from(JSON.stringify(body)) };
-    const answer = await new Api(merchantApi(services[service], caches[service])).handle(route, {
+    const parts = { merchants: services[service], cache: caches[service] };
+    const answer = await new Api(bindRoutes(MERCHANT_ROUTES, () => parts)).handle(route, {
       ...request,
       ...sent,
     });

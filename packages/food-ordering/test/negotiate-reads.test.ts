@@ -1,4 +1,4 @@
-import { createProblemServer } from "@quorate/cluster/http/internal";
+import { createProblemServer } from "@quorate/cluster/administration";
 import type { FastifyInstance } from "fastify";
 import { gunzipSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";

@@ -2,7 +2,8 @@ import { remove } from "@quorate/kv";
 import { pick, seededRandom } from "@quorate/runtime";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { firstOrders } from "../src/load/order-generator.ts";
-import { purchaseApi, Purchases } from "../src/service/purchases.ts";
+import { PURCHASE_ROUTES } from "../src/service/purchase-routes.ts";
+import { Purchases } from "../src/service/purchases.ts";
 import { MemoryKv } from "./memory-kv.ts";
 import { MemoryShards } from "./memory-shards.ts";
 
@@ -73,7 +74,9 @@ describe("purchases", () => {
     expect(await services[0].supplies()).toEqual(before);
     expect(await shards.orders.find("soup")).toBeUndefined();
     const request = { params: { id: "soup" }, query: {}, headers: {}, body: soupFor("ada") };
-    const answer = await purchaseApi(services[1])["PUT /purchases/:id"].handle(request);
+    const answer = await PURCHASE_ROUTES["PUT /purchases/:id"].handle(request, {
+      purchases: services[1],
+    });
     expect(answer).toMatchObject({ status: 409, body: expect.stringContaining("has 0 left") });
   });
 

@@ -21,7 +21,7 @@ import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { Client } from "pg";
-import { LatencyRecorder } from "@quorate/cluster/metrics/internal";
+import { createHistogram } from "node:perf_hooks";
 import { generateOrders, HttpCaller } from "@quorate/food-ordering/load/internal";
 import { Child } from "@quorate/test-kit/built-command";
 import { withEqualPeer } from "./equal-peer.ts";
@@ -176,14 +176,14 @@ function timesPeers(ratios: Readonly<Record<string, number>>): NonNullable<Case<
 async function load(urls: readonly string[], orders: typeof ORDERS): Promise<Sample> {
   const clients = urls.map((url) => new HttpCaller(url, CALLERS, systemClock));
   const requests = generateOrders("bench");
-  const latencies = new LatencyRecorder();
+  const latenciesUs = createHistogram();
   const placeAll = async (count: number): Promise<void> => {
     let left = count;
     const place = async (client: HttpCaller): Promise<void> => {
       while (left-- > 0) {
         const { outcome, sentAtMs, endedAtMs } = await client.place(requests.next().value);
         if (outcome.kind !== "acknowledged") throw new Error(`${outcome.kind}: ${outcome.reason}`);
-        latencies.record(endedAtMs - sentAtMs);
+        latenciesUs.record(Math.max(1, Math.round((endedAtMs - sentAtMs) * 1_000)));
       }
     };
     await Promise.all(
@@ -192,11 +192,15 @@ async function load(urls: readonly string[], orders: typeof ORDERS): Promise<Sam
   };
   try {
     await placeAll(orders.warm);
-    latencies.reset();
+    latenciesUs.reset();
     const beganMs = performance.now();
     await placeAll(orders.measured);
     const seconds = (performance.now() - beganMs) / 1_000;
-    return { value: latencies.count / seconds, p50Ms: latencies.p50Ms, p99Ms: latencies.p99Ms };
+    return {
+      value: latenciesUs.count / seconds,
+      p50Ms: latenciesUs.percentile(50) / 1_000,
+      p99Ms: latenciesUs.percentile(99) / 1_000,
+    };
   } finally {
     await Promise.all(clients.map((client) => client[Symbol.asyncDispose]()));
   }

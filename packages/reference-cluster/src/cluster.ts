@@ -76,6 +76,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
 function clusterHandle(cluster: LocalCluster<OrderSettings, Gateway>): Cluster {
   const { url, dataDirectory, adminToken, settings, nodes, gateway, instances } = cluster;
   const idsOf = (name: string): string[] => (instances[name] ?? []).map(({ id }) => id);
+  const services = gateway.services["service"]!;
   return {
     url,
     dataDirectory,
@@ -91,9 +92,9 @@ function clusterHandle(cluster: LocalCluster<OrderSettings, Gateway>): Cluster {
     live: gateway.live,
     status: gateway.status,
     locks: gateway.locks,
-    services: () => gateway.services.status(),
-    onServiceChange: (listener) => gateway.services.onChange(listener),
-    traffic: () => gateway.traffic.sample(),
+    services: () => services.status(),
+    onServiceChange: (listener) => services.onChange(listener),
+    traffic: () => gateway.administration.traffic.sample(),
     kill: (id) => cluster.process(id).kill(),
     pause: (id) => cluster.process(id).pause(),
     resume: (id) => cluster.process(id).resume(),

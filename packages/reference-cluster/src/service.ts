@@ -1,6 +1,5 @@
-/** An order service: the application's routes on top of the sharded stores. It holds no data. */
-import type { StartedService } from "@quorate/cluster/app";
-import { startOrderService } from "@quorate/food-ordering/service/internal";
+/** An order service: the clients through which its routes reach the stores. It holds no data. */
+import { type OrderService, startOrderService } from "@quorate/food-ordering/service/internal";
 import { createLeaderlessClient } from "@quorate/leaderless-store";
 import { shardsOf } from "./routing.ts";
 import { CARTS } from "./settings.ts";
@@ -9,10 +8,9 @@ import type { OrderContext } from "./topology.ts";
 /** A cart operation waits this long for a majority, and then continues with the nodes that replied. */
 const CART_TIMEOUT_MS = 500;
 
-/** Returns the routes. `@quorate/cluster` serves them, and registers the service for the gateway. */
-export async function startService(context: OrderContext): Promise<StartedService> {
+export function startService(context: OrderContext): Promise<OrderService> {
   const { transport, ids: nodes } = context.nodes;
-  const service = await startOrderService({
+  return startOrderService({
     ...shardsOf(context),
     coordination: context.coordination,
     carts: createLeaderlessClient(
@@ -20,5 +18,4 @@ export async function startService(context: OrderContext): Promise<StartedServic
       { transport },
     ),
   });
-  return { routes: service.api, stop: () => service.stop() };
 }

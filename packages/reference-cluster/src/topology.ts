@@ -6,7 +6,8 @@
  */
 import { fileURLToPath } from "node:url";
 import { ClusterApp, type ProcessContext } from "@quorate/cluster/app";
-import { LIVE_PROCESS_ID } from "@quorate/food-ordering/internal";
+import { LIVE_PROCESS_ID, orderRoutes } from "@quorate/food-ordering/internal";
+import type { OrderService } from "@quorate/food-ordering/service/internal";
 import { moduleUrl } from "@quorate/runtime/package-files/internal";
 import type { Gateway } from "./gateway.ts";
 import { type OrderSettings, SETTINGS, storesOf } from "./settings.ts";
@@ -18,6 +19,9 @@ export type OrderContext = ProcessContext<string, OrderSettings>;
 export const PROGRAM: string = fileURLToPath(
   new URL("../bin/process.js", moduleUrl(import.meta.url)),
 );
+
+/** Set in the process of an order service, before it accepts requests. */
+let service: OrderService;
 
 export const TOPOLOGY: ClusterApp<string, OrderSettings, Gateway> = new ClusterApp({
   name: "quorate",
@@ -35,7 +39,11 @@ export const TOPOLOGY: ClusterApp<string, OrderSettings, Gateway> = new ClusterA
       registeredAs: "orders",
       instances: 3,
       id: (number) => `s${number}`,
-      start: async (context) => (await import("./service.ts")).startService(context),
+      routes: orderRoutes(() => service),
+      start: async (context) => {
+        service = await (await import("./service.ts")).startService(context);
+        return service;
+      },
     },
   },
   processes: {

@@ -1,7 +1,6 @@
 import { fetchAsAdmin, flagsFor } from "@quorate/test-kit/operator";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { ClusterStatus } from "../src/index.ts";
-import type { LockStatus } from "@quorate/cluster/gateway/internal";
 import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
 import { COMMAND, type TemporaryDirectory, temporaryDirectory } from "./child.ts";
 import { ordersIn, place, post, putOrder, statusOf } from "./gateway-calls.ts";
@@ -153,7 +152,7 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
   it("assigns couriers under a lock that `quorate locks` lists, and fails over to another dispatcher", async () => {
     const before = await vi.waitFor(async () => {
       const { stdout } = await quorate.run("locks", ...at, "--json");
-      const { locks } = JSON.parse(stdout) as { readonly locks: readonly LockStatus[] };
+      const { locks } = JSON.parse(stdout);
       expect(locks).toMatchObject([{ name: "dispatch", holders: [{}], waiting: 1 }]);
       return locks[0]!;
     }, SOON);

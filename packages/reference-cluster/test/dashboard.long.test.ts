@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { dashboardFiles, type PageState } from "@quorate/cluster/gateway/internal";
+import { dashboardFiles, type PageState } from "@quorate/cluster/administration";
 import fastify, { type FastifyInstance } from "fastify";
 import { CHROMIUM, complaintsOf, launch, WHERE_CHROMIUM } from "@quorate/test-kit/browser";
 import type { Browser, Page } from "playwright-core";

@@ -1,14 +1,14 @@
-import { Api, createProblemServer, healthRoutes } from "@quorate/cluster/http/internal";
-import { BalancedServices } from "@quorate/cluster/gateway/internal";
-import { MemoryServices } from "@quorate/test-kit/memory-services";
+import { createProblemServer } from "@quorate/cluster/administration";
+import { Api, healthRoutes } from "@quorate/cluster/testing/internal";
 import { createHash } from "node:crypto";
 import type { FastifyInstance } from "fastify";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { firstOrders } from "@quorate/food-ordering/load/internal";
-import { createGateway, type Gateway } from "../src/gateway.ts";
+import type { Gateway } from "../src/gateway.ts";
 import type { ClusterStatus } from "../src/index.ts";
 import { rankInMemory } from "@quorate/food-ordering/ranking/internal";
-import { orderApi } from "@quorate/food-ordering/service/internal";
+import { orderRoutes } from "@quorate/food-ordering/internal";
+import { memoryGateway } from "./memory-gateway.ts";
 import { memoryNodes } from "./memory-nodes.ts";
 import { MemoryShards } from "./memory-shards.ts";
 import type { Order } from "@quorate/food-ordering";
@@ -28,26 +28,18 @@ describe("the gateway and an order service", () => {
   let whole: Gateway;
   let gateway: FastifyInstance;
 
-  beforeEach(() => {
+  beforeEach(async () => {
     kv = new MemoryShards(3);
     isReady = true;
-    const api = new Api({ ...orderApi(kv), ...healthRoutes(() => isReady) });
-    const memory = new MemoryServices();
-    memory.add("s1", api);
+    const api = new Api({ ...orderRoutes(() => kv), ...healthRoutes(() => isReady) });
     service = createProblemServer();
     api.serveHttp(service);
-    const endpoint = { id: "s1", host: "127.0.0.1", port: 1, metadata: { transportPort: "1" } };
-    const services = new BalancedServices([endpoint], memory);
     const rank = async () => rankInMemory(kv.reviews.all());
-    const nodes = memoryNodes(kv.stores);
-    whole = createGateway({ nodes, ring: kv.ring, services, rank, localToken });
+    whole = await memoryGateway({ nodes: memoryNodes(kv.stores), api, rank, localToken });
     gateway = whole.server;
   });
 
-  afterEach(async () => {
-    await whole.stop();
-    await service.close();
-  });
+  afterEach(() => service.close());
 
   const place = (order: unknown, headers: Record<string, string> = {}) =>
     gateway.inject({ method: "POST", url: "/orders", payload: order as object, headers });
@@ -213,13 +205,10 @@ describe("the gateway and an order service", () => {
   });
 
   it("returns the order ID of a plain POST if the service dies while handling it", async () => {
-    const memory = new MemoryServices();
-    memory.add("s1", new Api(orderApi(kv)), "connection-lost");
-    const endpoint = { id: "s1", host: "127.0.0.1", port: 1, metadata: { transportPort: "1" } };
-    const services = new BalancedServices([endpoint], memory);
-    const rank = async () => [];
-    const dying = createGateway({ nodes: memoryNodes(kv.stores), ring: kv.ring, services, rank });
-    const headers = { "quorate-order-id": "mine" };
+    const api = new Api(orderRoutes(() => kv));
+    const nodes = memoryNodes(kv.stores);
+    const dying = await memoryGateway({ nodes, api, failure: "connection-lost" });
+    const headers = { "quorate-order-id": "mine", connection: "quorate-order-id" };
     const request = { method: "POST", url: "/orders", payload: ORDER!, headers } as const;
     const answer = await dying.server.inject(request);
     expectProblem(answer, 504);
@@ -227,7 +216,28 @@ describe("the gateway and an order service", () => {
     expect(detail).toContain(`GET /orders/${orderId}`);
     expect((await gateway.inject(`/orders/${orderId}`)).statusCode).toBe(200);
     expect((await gateway.inject("/orders/mine")).statusCode).toBe(404);
-    await dying.stop();
+  });
+
+  it("returns the order ID of a review if the service dies while handling it", async () => {
+    const { id } = (await place(ORDER)).json<Order>();
+    const api = new Api(orderRoutes(() => kv));
+    const dying = await memoryGateway({
+      nodes: memoryNodes(kv.stores),
+      api,
+      failure: "connection-lost",
+    });
+    const payload = { stars: 5, text: "hot" };
+    const answer = await dying.server.inject({
+      method: "PUT",
+      url: `/orders/${id}/review`,
+      payload,
+    });
+    expect(answer.json()).toMatchObject({ status: 504, outcome: "unknown", orderId: id });
+  });
+
+  it("ignores an order ID that the client sends with an Idempotency-Key", async () => {
+    const placed = await place(ORDER, { "idempotency-key": "k", "quorate-order-id": "not an ID" });
+    expect(placed.statusCode).toBe(201);
   });
 
   it("places a plain POST under the ID that the gateway generated", async () => {
@@ -312,7 +322,7 @@ describe("the gateway and an order service", () => {
     const refused = await place(ORDER);
     expect([refused.statusCode, refused.headers["retry-after"]]).toEqual([503, "1"]);
     expect(refused.body).toContain("features.acceptOrders is false");
-    expect(whole.traffic.totals.failed).toBe(0);
+    expect(whole.administration.traffic.totals.failed).toBe(0);
     expect((await gateway.inject(`/orders/${id}`)).statusCode).toBe(200);
   });
 

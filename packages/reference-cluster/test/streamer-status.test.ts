@@ -1,14 +1,11 @@
-import { BalancedServices } from "@quorate/cluster/gateway/internal";
 import { put } from "@quorate/kv";
 import { stripVTControlCharacters } from "node:util";
-import { MemoryServices } from "@quorate/test-kit/memory-services";
 import { describe, expect, it } from "vitest";
 import { counterTable } from "@quorate/food-ordering/commands/internal";
 import { MemoryKv } from "./memory-kv.ts";
 import { memoryNodes } from "./memory-nodes.ts";
-import { createGateway } from "../src/gateway.ts";
+import { memoryGateway } from "./memory-gateway.ts";
 import type { StreamerStatus } from "@quorate/food-ordering/live/internal";
-import { createShardRing } from "../src/routing.ts";
 
 describe("the streamer's status", () => {
   it("reports the stored orders that are not counted yet, and omits the number if it is unknown", async () => {
@@ -21,9 +18,7 @@ describe("the streamer's status", () => {
       downReason: undefined,
       lastReport: undefined,
     };
-    const ring = createShardRing(1);
-    const services = new BalancedServices([], new MemoryServices());
-    const gateway = createGateway({ nodes, ring, services, streamer, rank: async () => [] });
+    const gateway = await memoryGateway({ nodes, streamer });
     const process = { state: "up", pid: 9, restarts: 0 };
     const count = async (orders: number) => {
       const row = put("live/totals/Altona", JSON.stringify({ orders, revenueCents: 1 }));
@@ -34,7 +29,6 @@ describe("the streamer's status", () => {
     expect(await count(3)).toEqual({ ...process, ordersBehind: 0 });
     kv.trouble = "no-leader";
     expect((await gateway.status()).live).toEqual(process);
-    await gateway.stop();
   });
 
   it("appears in a table of `quorate status`, with the reason for a fault", () => {

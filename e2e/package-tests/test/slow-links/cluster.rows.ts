@@ -1,5 +1,4 @@
-import { Api } from "@quorate/cluster/http/internal";
-import { BalancedServices } from "@quorate/cluster/gateway/internal";
+import { Api, BalancedServices } from "@quorate/cluster/testing/internal";
 import { createLoadBalancer } from "@quorate/load-balancer";
 import { expect } from "vitest";
 import type { Lab, Rows } from "@quorate/test-kit/slow-link-cases";

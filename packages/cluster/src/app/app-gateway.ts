@@ -8,6 +8,7 @@ import {
   type AdministrationOptions,
 } from "../gateway/administration/administration.ts";
 import { fileRoutes } from "../gateway/administration/file-routes.ts";
+import type { AdministeredStatus } from "../gateway/administration/status.ts";
 import { awaitQuietPort } from "../gateway/http/connections.ts";
 import { createProblemServer } from "../gateway/http/problem-server.ts";
 import { RECEIVERS, traceAsService } from "../gateway/http/request-tracing.ts";
@@ -22,6 +23,7 @@ import type {
   CreateBalancer,
   GatewayContext,
   GatewayExtensions,
+  StandardGateway,
 } from "./gateway-context.ts";
 import { connectCoordination } from "../nodes/coordination.ts";
 import { holdRequests } from "./hold-requests.ts";
@@ -33,7 +35,7 @@ import { storeRoutes } from "./store-routes.ts";
 import { withoutParts } from "./stored-parts.ts";
 
 /** The parts of the context that differ between one machine and several. */
-interface Environment extends Omit<GatewayContext, "balance" | "createGateway"> {
+interface Environment extends Omit<GatewayContext, "createGateway"> {
   /** The instances that each service should have, by its declared name. */
   readonly instances: Readonly<Record<string, readonly ServiceProcess[]>>;
   /** Creates a temporary instance of a service, on one machine. */
@@ -72,34 +74,27 @@ export async function createAppGateway(
   const proxied = plan.kinds.some(({ service }) => service?.fetch)
     ? await import("../gateway/proxied-service.ts")
     : undefined;
-  const protect = <B extends ServiceBalancer>(name: string, balancer: B): B => {
-    balancer.repeats.protectsLast = plan.kind(name).service?.protectLastInstance ?? false;
-    return balancer;
-  };
-  const balance: GatewayContext["balance"] = (name, createBalancer) => {
-    const { fetch, registeredAs = name } = plan.kind(name).service ?? {};
-    if (fetch) throw invalid(`${name} has fetch, which only context.createGateway can forward`);
-    const options = { createBalancer, requestTimeoutMs };
-    return protect(
-      name,
-      BalancedServices.registered(registeredAs, nodes, instances[name], options),
-    );
-  };
   const forward: Forward = (server, name, service, createBalancer) => {
     const { fetch, registeredAs = name, path = "/", isPublic = false, proxy } = service;
-    if (!fetch) return forwardDeclaredRoutes(server, name, service, balance(name, createBalancer));
     const endpoints = createRegistry(nodes.coordination).endpoints(registeredAs);
-    const timeoutMs = name === inspected ? MAX_REQUEST_TIMEOUT_MS : requestTimeoutMs;
-    const options = {
-      name,
-      path,
-      isPublic,
-      proxy,
-      tls,
-      requestTimeoutMs: timeoutMs,
-      createBalancer,
-    };
-    return protect(name, proxied!.proxyService(server, endpoints, instances[name] ?? [], options));
+    const expected = instances[name] ?? [];
+    if (fetch) {
+      const timeoutMs = name === inspected ? MAX_REQUEST_TIMEOUT_MS : requestTimeoutMs;
+      const options = {
+        name,
+        path,
+        isPublic,
+        proxy,
+        tls,
+        requestTimeoutMs: timeoutMs,
+        createBalancer,
+      };
+      return proxied!.proxyService(server, endpoints, expected, options);
+    }
+    const options = { createBalancer, requestTimeoutMs };
+    const balancer = new BalancedServices(endpoints, nodes.known.transport, expected, options);
+    forwardDeclaredRoutes(server, name, service, balancer);
+    return balancer;
   };
   const { gateway, alerts } = plan.declaration;
   const context: GatewayContext = {
@@ -109,9 +104,12 @@ export async function createAppGateway(
       ...(alerts && { alerts: { ...alerts, ...environment.administration.alerts } }),
     },
     settings: withoutParts(environment.settings),
-    balance,
-    createGateway: (given) => {
-      const extensions = validate.options("createGateway", given, EXTENSIONS);
+    createGateway: <Status extends AdministeredStatus>(given?: GatewayExtensions<Status>) => {
+      const extensions = validate.options<GatewayExtensions<Status>>(
+        "createGateway",
+        given,
+        EXTENSIONS,
+      );
       return standardGateway(
         plan,
         context,
@@ -133,7 +131,7 @@ export async function createAppGateway(
 }
 
 /** Forwards the declared routes, and serves the dashboard, metrics and administration routes. */
-function standardGateway(
+function standardGateway<Status extends AdministeredStatus>(
   plan: ClusterPlan,
   context: GatewayContext,
   {
@@ -142,16 +140,18 @@ function standardGateway(
     watched,
     inspected,
   }: Pick<Environment, "createSpare" | "watched" | "inspected"> & { readonly forward: Forward },
-  { createBalancer, page, ...extensions }: GatewayExtensions,
-): AppGateway {
+  { createBalancer, page, ...extensions }: GatewayExtensions<Status>,
+): StandardGateway {
   const { nodes, tls } = context;
   const { requestTimeoutMs, format } = plan;
   const server = createProblemServer(tls && { cert: tls.cert, key: tls.key }, { requestTimeoutMs });
-  const balancers = new Map(
-    plan.kinds.flatMap(({ name, service }) =>
-      service ? [[name, forward(server, name, service, createBalancer)]] : [],
-    ),
-  );
+  const balancers = new Map<string, ServiceBalancer>();
+  for (const { name, service } of plan.kinds) {
+    if (!service) continue;
+    const balancer = forward(server, name, service, createBalancer);
+    balancer.repeats.protectsLast = service.protectLastInstance ?? false;
+    balancers.set(name, balancer);
+  }
   const restarts = new RequestedRestarts(
     connectCoordination(nodes.known.ids, nodes.known.transport),
   );
@@ -182,6 +182,8 @@ function standardGateway(
   if (files) void server.register(async (scope) => fileRoutes(scope, files), { prefix });
   return {
     server,
+    administration,
+    services: Object.fromEntries(balancers),
     start: async () => {
       void restarts.start();
       await Promise.all([...balancers.values()].map((balancer) => balancer.start()));
@@ -220,7 +222,7 @@ function forwardDeclaredRoutes(
   service: string,
   { routes = {}, isPublic = false }: ServiceDeclaration,
   balancer: BalancedServices,
-): ServiceBalancer {
+): void {
   const names = Object.keys(routes);
   const routesWhere = (test: (route: Exclude<Route, RouteHandler>) => boolean): string[] =>
     names.filter((name) => typeof routes[name] === "object" && test(routes[name]));
@@ -230,9 +232,8 @@ function forwardDeclaredRoutes(
   const forwarded = forwardRoutes(balancer, names, options);
   void server.register(async (scope) => {
     traceAsService(scope, service);
-    await scope.register(forwarded);
+    await forwarded(scope);
   });
-  return balancer;
 }
 
 /** A retry with the same key is safe only if the handler deduplicates, as its schema promises. */

@@ -419,15 +419,11 @@ function checkStoreNames(stores: readonly string[]): void {
   for (const name of stores) requireUnreserved("a store", name, NODE_PARTS);
 }
 
-function kindsOf({ services = {}, processes = {}, gateway }: AnyDeclaration): ProcessKind[] {
+function kindsOf({ services = {}, processes = {} }: AnyDeclaration): ProcessKind[] {
   const kinds: ProcessKind[] = [];
   for (const [name, service] of Object.entries(services)) {
     validate.argument(`services.${name}`, service, SERVICE);
-    if (!service.fetch && !service.routes && !(service.start && gateway)) {
-      throw invalid(
-        `services.${name} needs fetch, routes, or start together with a custom gateway`,
-      );
-    }
+    if (!service.fetch && !service.routes) throw invalid(`services.${name} needs fetch or routes`);
     if (service.fetch && service.routes) {
       throw invalid(`services.${name} has both fetch and routes; declare two services`);
     }

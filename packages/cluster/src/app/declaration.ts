@@ -5,7 +5,7 @@ import type { QueueClient } from "@quorate/message-queue";
 import type { RateLimitOptions } from "../gateway/administration/rate-limit.ts";
 import type { HealthLimits } from "../nodes/cluster-health.ts";
 import type { ApiResponse } from "../gateway/http/answers.ts";
-import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
+import type { ApiRoute } from "../gateway/http/api.ts";
 import type { Restore } from "../nodes/backup/restore.ts";
 import type { ClusterDirectory } from "../nodes/cluster-directory.ts";
 import type { StoreOptions } from "../nodes/connected-nodes.ts";
@@ -162,7 +162,7 @@ export interface InstanceOptions {
   readonly stopTimeoutMs?: number;
 }
 
-/** A stateless HTTP service. It needs `fetch`, `routes`, or `start` together with a custom gateway. */
+/** A stateless HTTP service. It needs either `fetch` or `routes`. */
 export interface ServiceDeclaration<
   Store extends string = string,
   Settings extends object = object,
@@ -201,10 +201,7 @@ export interface ServiceDeclaration<
    * `GET /health/ready`, the gateway uses it as the health check.
    */
   readonly routes?: Readonly<Record<string, Route<Store, Settings, Extra>>>;
-  /**
-   * Called in each instance before it accepts requests, and again after a restore. The routes that
-   * it returns are served too, but only a custom gateway can forward them.
-   */
+  /** Called in each instance before it accepts requests, and again after a restore. */
   readonly start?: (
     context: ProcessContext<Store, Settings> & Extra,
   ) => Promise<StartedService | void> | StartedService | void;
@@ -231,7 +228,6 @@ export type FetchHandler<
 
 /** The result of a service's `start`. */
 export interface StartedService {
-  readonly routes?: ApiRoutes;
   /** Called after the service has stopped accepting requests, while the stores are still open. */
   stop?(): unknown;
 }

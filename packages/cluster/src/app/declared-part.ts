@@ -200,7 +200,7 @@ async function startService(
   const declared: ApiRoutes = Object.fromEntries(
     Object.entries(routes).map(([key, route]) => [key, bindRoute(key, route, context)]),
   );
-  return startRegisteredApi(registeredAs, { ...declared, ...started?.routes }, context, timeoutMs);
+  return startRegisteredApi(registeredAs, declared, context, timeoutMs);
 }
 
 /** Passes the context to a route's handler, and checks that the handler returns a response. */

@@ -1,11 +1,13 @@
 /** The types with which a declaration builds its own gateway. */
-import type { LoadBalancer, LoadBalancerOptions } from "@quorate/load-balancer";
+import type { HealthEvent, LoadBalancer, LoadBalancerOptions } from "@quorate/load-balancer";
 import type { FastifyInstance } from "fastify";
 import type {
   AdministeredNodes,
+  Administration,
   AdministrationOptions,
 } from "../gateway/administration/administration.ts";
-import type { BalancedServices } from "../gateway/balanced-services.ts";
+import type { AdministeredStatus } from "../gateway/administration/status.ts";
+import type { ServiceStatus } from "../gateway/service-balancer.ts";
 import type { ClusterNodes } from "../nodes/cluster-nodes.ts";
 import type { ConnectedNodes } from "../nodes/connected-nodes.ts";
 import type { HelperProcess } from "../nodes/machines/remote-cluster.ts";
@@ -20,6 +22,22 @@ export interface AppGateway {
   stop(): Promise<void>;
 }
 
+/** The gateway that `createGateway` returns. */
+export interface StandardGateway extends AppGateway {
+  /** The gateway's view of the shared settings, the locks and its traffic. */
+  readonly administration: Pick<Administration, "config" | "locks" | "traffic">;
+  /** The instances of each service, by its declared name. */
+  readonly services: Readonly<Record<string, ServiceInstances>>;
+}
+
+/** The instances of one service, as a gateway sees them. */
+export interface ServiceInstances {
+  /** Returns the expected instances in their order, followed by any other registered ones. */
+  status(): ServiceStatus[];
+  /** Subscribes to instances leaving or rejoining the rotation. */
+  onChange(listener: (event: HealthEvent) => void): () => void;
+}
+
 /** Options for `Administration` that come from `StartOptions` or `cluster.toml`. */
 export type GatewayAccess = Pick<
   AdministrationOptions,
@@ -30,10 +48,9 @@ export type GatewayAccess = Pick<
 export type CreateBalancer = (defaults: LoadBalancerOptions) => LoadBalancer;
 
 /** Additions to the standard gateway. */
-export interface GatewayExtensions extends Pick<
-  AdministrationOptions,
-  "status" | "metrics" | "writes" | "notice" | "page"
-> {
+export interface GatewayExtensions<
+  Status extends AdministeredStatus = AdministeredStatus,
+> extends Pick<AdministrationOptions<Status>, "status" | "metrics" | "writes" | "notice" | "page"> {
   readonly createBalancer?: CreateBalancer;
 }
 
@@ -49,8 +66,8 @@ export interface GatewayContext<Settings extends object = object> {
   readonly processes: Readonly<Record<string, readonly HelperProcess[]>>;
   /** Set if the whole cluster runs on this machine. */
   readonly local?: { readonly dataDirectory: string; readonly nodes: ClusterNodes<Settings> };
-  /** Creates a balancer over the instances of a service with routes. The caller starts and stops it. */
-  balance(service: string, createBalancer?: CreateBalancer): BalancedServices;
   /** Creates the standard gateway. Add your own routes to its `server`. */
-  createGateway(extensions?: GatewayExtensions): AppGateway;
+  createGateway<Status extends AdministeredStatus = AdministeredStatus>(
+    extensions?: GatewayExtensions<Status>,
+  ): StandardGateway;
 }

@@ -31,6 +31,8 @@ export type {
   GatewayAccess,
   GatewayContext,
   GatewayExtensions,
+  ServiceInstances,
+  StandardGateway,
 } from "./gateway-context.ts";
 export { ClusterApp, defineCluster } from "./cluster-app.ts";
 export type {
@@ -55,7 +57,6 @@ export type {
 export type { LocalCluster } from "./local-cluster.ts";
 export { committed, uncommitted } from "./responses.ts";
 // The types of the objects that a declaration and a running cluster expose.
-export type { BalancedServices } from "../gateway/balanced-services.ts";
 export type { MetricsSnapshot } from "../gateway/metrics.ts";
 export type { ServiceLatency, ServiceStatus } from "../gateway/service-balancer.ts";
 export type { Restore } from "../nodes/backup/restore.ts";

@@ -1,8 +1,6 @@
-import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import { validate } from "../cluster-error.ts";
-import { type ApiResponse, problem, sendAnswer, unknownOutcome } from "./http/answers.ts";
-import { type ApiRequest, apiRequest } from "./http/api.ts";
+import { problem, sendAnswer, unknownOutcome } from "./http/answers.ts";
+import { apiRequest } from "./http/api.ts";
 import { type ForwardedRoute, recordTableRoute } from "./http/forwarded-route.ts";
 import { isReadMethod, parseRouteName } from "./http/route-name.ts";
 import { SERVED_BY } from "./http/service-protocol.ts";
@@ -11,17 +9,8 @@ import type { BalancedServices } from "./balanced-services.ts";
 /** Options for `forwardRoutes`. */
 export interface ForwardOptions {
   /**
-   * Modifies a POST that will not be retried, for example to assign the id of the new resource so
-   * that `unknown` can report it.
-   */
-  readonly prepare?: (request: ApiRequest) => ApiRequest;
-  /** Builds the response to a write whose outcome is unknown. @default a 504 problem document */
-  readonly unknown?: (route: string, reason: string, request: ApiRequest) => ApiResponse;
-  /**
    * The routes whose handlers deduplicate requests by `Idempotency-Key`. On other routes the header
    * does not make a request safe to retry.
-   *
-   * @default all POST routes
    */
   readonly idempotencyKeyRoutes?: readonly string[];
   /**
@@ -31,26 +20,12 @@ export interface ForwardOptions {
   readonly repeatableRoutes?: readonly string[];
   /** Whether the routes need no cluster token. @default false */
   readonly isPublic?: boolean;
-  /**
-   * Headers that services trust because only `prepare` sets them. They are removed from client
-   * requests, as are all headers that start with `quorate-`. With `prepare` but without this list,
-   * any header could be internal, so only `Idempotency-Key` and the preconditions are forwarded.
-   */
-  readonly internalHeaders?: readonly string[];
 }
 
-const RULES: OptionRules<ForwardOptions> = {
-  prepare: is.function,
-  unknown: is.function,
-  idempotencyKeyRoutes: is.arrayOf(is.string),
-  repeatableRoutes: is.arrayOf(is.string),
-  isPublic: is.boolean,
-  internalHeaders: is.arrayOf(is.string),
-};
-
+/** Services can trust headers with this prefix, because only a hook of the gateway can set them. */
 const INTERNAL_PREFIX = "quorate-";
 /** Headers that apply only to the connection between the client and the gateway. */
-const HOP_BY_HOP = [
+const HOP_BY_HOP: ReadonlySet<string> = new Set([
   "connection",
   "expect",
   "keep-alive",
@@ -61,8 +36,7 @@ const HOP_BY_HOP = [
   "trailer",
   "transfer-encoding",
   "upgrade",
-];
-const NEVER_INTERNAL = ["idempotency-key", "if-match", "if-none-match", "if-unmodified-since"];
+]);
 
 /**
  * Returns a plugin for `gateway.register` that forwards `routes` to services, with their bodies and
@@ -72,30 +46,12 @@ const NEVER_INTERNAL = ["idempotency-key", "if-match", "if-none-match", "if-unmo
  * `repeatableRoutes`, or has an `Idempotency-Key` on one of `idempotencyKeyRoutes`.
  *
  * @param routes Route names such as `GET /orders/:id`.
- * @throws {ClusterError} `invalid-option`
  */
 export function forwardRoutes(
   services: Pick<BalancedServices, "forward">,
   routes: readonly string[],
-  options: ForwardOptions = {},
+  { idempotencyKeyRoutes = [], repeatableRoutes = [], isPublic = false }: ForwardOptions = {},
 ): (gateway: FastifyInstance) => Promise<void> {
-  validate.argument("services", services, is.object("a BalancedServices", ["forward"]));
-  validate.argument("routes", routes, is.arrayOf(is.string));
-  const parsed = routes.map((route) => ({ route, ...parseRouteName(route) }));
-  const {
-    prepare = (request: ApiRequest) => request,
-    unknown = (_route: string, reason: string) => unknownOutcome(reason),
-    idempotencyKeyRoutes = parsed
-      .filter(({ method }) => method === "POST")
-      .map(({ route }) => route),
-    repeatableRoutes = [],
-    isPublic = false,
-    internalHeaders,
-  } = validate.options("forwardRoutes", options, RULES);
-  const internal = internalHeaders?.map((name) => name.toLowerCase());
-  const dropped = new Set([...HOP_BY_HOP, ...(internal ?? [])]);
-  const headersOf = (request: FastifyRequest): string[] =>
-    options.prepare && !internal ? NEVER_INTERNAL : forwardedHeaders(request, dropped);
   const config: ForwardedRoute = { forwarded: { isPublic, isRaw: false } };
 
   return async (gateway) => {
@@ -107,7 +63,13 @@ export function forwardRoutes(
     gateway.addHook("onRoute", ({ method, url }) => {
       recordTableRoute(gateway, { method: String(method), url, isPublic });
     });
-    for (const { route, method, url } of parsed) {
+    // This runs before the hooks that an application adds to the gateway.
+    gateway.addHook("onRequest", ({ raw: { headers } }, _reply, done) => {
+      for (const name in headers) if (name.startsWith(INTERNAL_PREFIX)) delete headers[name];
+      done();
+    });
+    for (const route of routes) {
+      const { method, url } = parseRouteName(route);
       const isRead = isReadMethod(method);
       const honorsKey = idempotencyKeyRoutes.includes(route);
       const isHarmless = isRead || repeatableRoutes.includes(route);
@@ -116,17 +78,16 @@ export function forwardRoutes(
         url,
         config,
         handler: async (request, reply) => {
-          const received = apiRequest(request, headersOf(request));
+          const received = apiRequest(request, forwardedHeaders(request));
           const isRepeatable =
             isHarmless || (honorsKey && Boolean(received.headers["idempotency-key"]));
-          const sent = method === "POST" && !isRepeatable ? prepare(received) : received;
-          const outcome = await services.forward(route, sent, isRepeatable);
+          const outcome = await services.forward(route, received, isRepeatable);
           if (outcome.kind === "answered") {
             return sendAnswer(reply.header(SERVED_BY, outcome.service), outcome.answer);
           }
           const { kind, reason } = outcome;
           if (isRead) return sendAnswer(reply, problem(503, `no service responded: ${reason}`));
-          if (kind === "unknown") return sendAnswer(reply, unknown(route, reason, sent));
+          if (kind === "unknown") return sendAnswer(reply, unknownOutcome(reason));
           const detail = `no service received the request, so it was not applied and will not be: ${reason}`;
           return sendAnswer(reply, problem(503, detail));
         },
@@ -136,13 +97,13 @@ export function forwardRoutes(
 }
 
 /** Returns the names of the request headers that a service receives. */
-function forwardedHeaders({ headers }: FastifyRequest, dropped: ReadonlySet<string>): string[] {
-  // `Connection` lists further hop-by-hop headers.
+function forwardedHeaders({ headers }: FastifyRequest): string[] {
+  // `Connection` lists further hop-by-hop headers, but a client cannot remove the gateway's own.
   const alsoDropped = (headers.connection ?? "")
     .split(",")
-    .map((name) => name.trim().toLowerCase());
+    .map((name) => name.trim().toLowerCase())
+    .filter((name) => !name.startsWith(INTERNAL_PREFIX));
   return Object.keys(headers).filter(
-    (name) =>
-      !dropped.has(name) && !alsoDropped.includes(name) && !name.startsWith(INTERNAL_PREFIX),
+    (name) => !HOP_BY_HOP.has(name) && !alsoDropped.includes(name),
   );
 }

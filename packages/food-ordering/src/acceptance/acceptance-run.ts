@@ -1,6 +1,6 @@
 import { canPause } from "@quorate/cluster/internal";
 import { ClusterError } from "@quorate/cluster";
-import { LatencyRecorder } from "@quorate/cluster/metrics/internal";
+import { createHistogram } from "node:perf_hooks";
 import { isAgreed, isCaughtUp, isHealthy } from "../cluster-checks.ts";
 import { KvError } from "@quorate/kv";
 import { systemClock } from "@quorate/runtime";
@@ -130,9 +130,10 @@ type TimedEntry = BookEntry & Call;
 /** Summarizes the outcomes and latencies of the calls. */
 function summary(calls: readonly TimedEntry[], seconds: number) {
   const idempotent = calls.filter(({ isIdempotent }) => isIdempotent);
-  const latencies = new LatencyRecorder();
+  const latenciesUs = createHistogram();
   for (const { outcome, sentAtMs, endedAtMs } of calls) {
-    if (outcome.kind === "acknowledged") latencies.record(endedAtMs - sentAtMs);
+    if (outcome.kind !== "acknowledged") continue;
+    latenciesUs.record(Math.max(1, Math.round((endedAtMs - sentAtMs) * 1_000)));
   }
   return {
     orders: calls.length,
@@ -143,8 +144,8 @@ function summary(calls: readonly TimedEntry[], seconds: number) {
     idempotent: idempotent.length,
     idempotentErrors: idempotent.length - count(idempotent, "acknowledged"),
     putsPerSecond: count(calls, "acknowledged") / seconds,
-    p50Ms: latencies.p50Ms,
-    p99Ms: latencies.p99Ms,
+    p50Ms: latenciesUs.percentile(50) / 1_000,
+    p99Ms: latenciesUs.percentile(99) / 1_000,
   };
 }
 

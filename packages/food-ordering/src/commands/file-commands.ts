@@ -9,8 +9,8 @@ import {
   sendToGateway,
   show,
   tableOf,
+  type FileList,
 } from "@quorate/cluster/commands/internal";
-import type { FileList } from "@quorate/cluster/gateway/internal";
 import type { FileStatus, Health } from "@quorate/file-system";
 import { createReadStream, createWriteStream } from "node:fs";
 import { rename, rm, stat } from "node:fs/promises";

@@ -1,64 +1,48 @@
-import type {
-  AdministeredNodes,
-  Administration,
-  AdministrationOptions,
-} from "@quorate/cluster/administration";
-import { fileRoutes, forwardRoutes, markIntended } from "@quorate/cluster/gateway/internal";
-import { sendProblem } from "@quorate/cluster/http/internal";
-import type { ConnectedNodes } from "@quorate/cluster/nodes";
-import type { BalancedServices } from "@quorate/cluster/app";
-import { timeOrderedId } from "@quorate/runtime/internal";
-import type { FastifyInstance } from "fastify";
+import type { GatewayContext, GatewayExtensions, StandardGateway } from "@quorate/cluster/app";
+import type { FastifyReply, FastifyRequest } from "fastify";
 import { DASHBOARD } from "../dashboard.ts";
 import type { FeatureConfig } from "../features.ts";
 import { addPipelineMetrics, pipelineProcess } from "../live/pipeline-process.ts";
 import { countedOrders, liveReport, type LiveStatus } from "../live/report.ts";
 import type { MerchantRank } from "../ranking.ts";
-import { CART_ORDER, CART_ROUTES } from "../service/carts.ts";
-import { MERCHANT_ROUTES } from "../service/merchant-routes.ts";
-import {
-  ORDER_ID_HEADER,
-  ORDER_ROUTES,
-  unknownPlacement,
-  unknownReview,
-} from "../service/order-routes.ts";
-import { PURCHASE_ROUTES } from "../service/purchases.ts";
+import { CART_ORDER } from "../service/cart-routes.ts";
+import { CACHE_HIT, CACHE_STATUS_HEADER } from "../service/merchant-routes.ts";
 import type { ShardLocator } from "../shard-locator.ts";
 import { type ClusterStatus, type OrderCount, type RingShares, shardStatuses } from "../status.ts";
 import { createOrderStores, type OrderStores } from "../stores.ts";
-import { CacheCounter } from "./cache-statistics.ts";
+import { negotiateReads } from "./negotiate-reads.ts";
+import { assignOrderId, withOrderId } from "./order-ids.ts";
 import { photoRoutes } from "./photos.ts";
 import { liveRoutes, rankingRoutes } from "./report-routes.ts";
+import { sendProblem } from "./send-problem.ts";
 
 /** The parts of the cluster that the gateway's routes use. */
 export interface OrderGatewayDependencies {
-  readonly nodes: Pick<AdministeredNodes, "coordination"> &
-    Pick<ConnectedNodes, "status" | "stores" | "files">;
+  readonly nodes: GatewayContext["nodes"];
   readonly ring: ShardLocator & RingShares;
-  /** The load balancer over the order services. */
-  readonly services: BalancedServices;
+  /** Creates the standard gateway, whose only service is the order service. */
+  readonly createGateway: (extensions: GatewayExtensions<ClusterStatus>) => StandardGateway;
   /** The process that runs the live pipeline, if the cluster has one. */
   readonly streamer?: Parameters<typeof pipelineProcess>[0] | undefined;
   /** Runs a ranking job. */
   readonly rank: () => Promise<readonly MerchantRank[]>;
 }
 
-type ApplicationOptions = Pick<
-  AdministrationOptions<ClusterStatus>,
-  "status" | "metrics" | "writes" | "notice" | "page"
->;
-
 /** The number of minutes of live counts on the dashboard. */
 const DASHBOARD_MINUTES = 15;
-/** An order never changes, so a late duplicate of these is harmless. */
-const CREATE_ONLY_ROUTES = ["PUT /orders/:id", "PUT /purchases/:id"];
-const NEW_ORDER_ROUTES = ["POST /orders", ...CREATE_ONLY_ROUTES, CART_ORDER];
+const NEW_ORDER_ROUTES = new Set([
+  "POST /orders",
+  "PUT /orders/:id",
+  "PUT /purchases/:id",
+  CART_ORDER,
+]);
 /** The overwriting routes that cannot evaluate a precondition. */
 const UNCONDITIONAL_ROUTES = new Set([
   "PUT /orders/:id/review",
   "PUT /orders/:id/review/photo",
   "PUT /supplies",
-  ...CART_ROUTES.filter((route) => !route.startsWith("GET")),
+  "PUT /carts/:customerId/items/:dish",
+  "DELETE /carts/:customerId/items/:dish",
 ]);
 const CLOSED_NOTICE = {
   level: "warning",
@@ -66,19 +50,28 @@ const CLOSED_NOTICE = {
   explanation: "The switch below is off for all gateways. Orders can still be read.",
 } as const;
 
-/**
- * The application's part of a gateway. Pass `administrationOptions()` to an `Administration`, then
- * call `addRoutes`.
- */
+/** The standard gateway, with the application's own routes, status, metrics and dashboard. */
 export class OrderGateway {
+  readonly standard: StandardGateway;
   readonly #dependencies: OrderGatewayDependencies;
   readonly #stores: OrderStores;
-  readonly #merchantCache = new CacheCounter();
-  #config: Administration["config"] | undefined;
+  /** The reads of single merchants that this gateway has forwarded since it started. */
+  readonly #merchantCache = { hits: 0, misses: 0 };
 
   constructor(dependencies: OrderGatewayDependencies) {
+    const { nodes, ring, createGateway, rank } = dependencies;
     this.#dependencies = dependencies;
-    this.#stores = createOrderStores(dependencies.ring, dependencies.nodes.stores);
+    this.#stores = createOrderStores(ring, nodes.stores);
+    this.standard = createGateway(this.#extensions());
+    const { server } = this.standard;
+    server.addHook("onRequest", (request, reply, done) => this.#admit(request, reply, done));
+    server.addHook("onSend", (request, reply, payload, done) =>
+      done(null, this.#observe(request, reply, payload)),
+    );
+    negotiateReads(server);
+    if (nodes.files) photoRoutes(server, nodes.files, this.#stores.reviews);
+    rankingRoutes(server, rank);
+    liveRoutes(server, this.live);
   }
 
   /**
@@ -95,7 +88,7 @@ export class OrderGateway {
 
   /** Queries every node, and adds the order counts and the services. */
   readonly status = async (): Promise<ClusterStatus> => {
-    const { nodes, ring, services, streamer } = this.#dependencies;
+    const { nodes, ring, streamer } = this.#dependencies;
     const [cluster, counted] = await Promise.all([
       nodes.status<OrderCount>(),
       streamer && countedOrders(nodes.coordination),
@@ -107,7 +100,7 @@ export class OrderGateway {
     return {
       ...cluster,
       shards,
-      services: services.status(),
+      services: Object.values(this.standard.services).flatMap((each) => each.status()),
       nodes: cluster.nodes.map((node) => {
         const remedy = `${node.reason}: quorate nodes repair ${node.id}`;
         return node.damages ? { ...node, reason: remedy } : node;
@@ -116,13 +109,12 @@ export class OrderGateway {
     };
   };
 
-  /** Returns the status, metrics and dashboard that the application adds to an `Administration`. */
-  administrationOptions(): ApplicationOptions {
+  #extensions(): GatewayExtensions<ClusterStatus> {
     const { orders } = this.#stores;
     return {
       status: this.status,
       metrics: (snapshot, { live }) => {
-        snapshot.counters("quorate_merchant_cache", {}, { ...this.#merchantCache.statistics });
+        snapshot.counters("quorate_merchant_cache", {}, this.#merchantCache);
         if (!live) return;
         const { ordersBehind } = live;
         addPipelineMetrics(snapshot, "quorate_live", live);
@@ -140,58 +132,49 @@ export class OrderGateway {
         module: "dashboard.js",
         state: async () => ({
           live: await this.live(DASHBOARD_MINUTES),
-          merchantCache: this.#merchantCache.statistics,
+          merchantCache: { ...this.#merchantCache },
         }),
       },
     };
   }
 
-  /**
-   * Adds the application's routes to the server.
-   *
-   * @param config The `config` of the server's `Administration`, which has the feature flags.
-   */
-  addRoutes(server: FastifyInstance, config: Administration["config"]): void {
-    const {
-      nodes: { files },
-      services,
-      rank,
-    } = this.#dependencies;
-    this.#config = config;
-    server.addHook("onRequest", ({ method, headers, routeOptions: { url } }, reply, done) => {
-      const route = `${method} ${url}`;
-      if ((headers["if-match"] ?? headers["if-none-match"]) && UNCONDITIONAL_ROUTES.has(route)) {
-        return void sendProblem(reply, 400, `${route} supports no If-Match or If-None-Match`);
-      }
-      if (this.#acceptsOrders() || !NEW_ORDER_ROUTES.includes(route)) return done();
-      markIntended(reply);
-      sendProblem(reply, 503, "new orders are disabled: features.acceptOrders is false");
-    });
-    const orderRoutes = forwardRoutes(services, [...ORDER_ROUTES, ...PURCHASE_ROUTES, CART_ORDER], {
-      repeatableRoutes: CREATE_ONLY_ROUTES,
-      // The gateway generates the ID, so that it can report it if the service crashes mid-request.
-      prepare: (request) => ({
-        ...request,
-        headers: { ...request.headers, [ORDER_ID_HEADER]: timeOrderedId() },
-      }),
-      unknown: (route, reason, { headers, params }) => {
-        const respond = route.endsWith("/review") ? unknownReview : unknownPlacement;
-        return respond(reason, headers[ORDER_ID_HEADER] ?? params["id"]);
-      },
-    });
-    void server.register(orderRoutes);
-    void server.register(forwardRoutes(services, CART_ROUTES));
-    void server.register(async (scope) => {
-      this.#merchantCache.observe(scope);
-      await scope.register(forwardRoutes(services, MERCHANT_ROUTES));
-    });
-    if (files)
-      fileRoutes(server, files, (scope) => photoRoutes(scope, files, this.#stores.reviews));
-    rankingRoutes(server, rank);
-    liveRoutes(server, this.live);
+  /** Rejects a request, or calls `proceed`. */
+  #admit(request: FastifyRequest, reply: FastifyReply, proceed: () => void): void {
+    const { method, headers } = request;
+    const route = routeOf(request);
+    if ((headers["if-match"] ?? headers["if-none-match"]) && UNCONDITIONAL_ROUTES.has(route)) {
+      return void sendProblem(reply, 400, `${route} supports no If-Match or If-None-Match`);
+    }
+    if (!NEW_ORDER_ROUTES.has(route)) return proceed();
+    if (!this.#acceptsOrders()) {
+      this.standard.administration.traffic.markIntended(reply);
+      return void sendProblem(
+        reply,
+        503,
+        "new orders are disabled: features.acceptOrders is false",
+      );
+    }
+    if (method === "POST") assignOrderId(request);
+    proceed();
+  }
+
+  /** Counts cache hits from the services' response headers, and returns the body to send. */
+  #observe(request: FastifyRequest, reply: FastifyReply, payload: unknown): unknown {
+    const cacheStatus = reply.getHeader(CACHE_STATUS_HEADER);
+    if (cacheStatus === CACHE_HIT) this.#merchantCache.hits++;
+    else if (cacheStatus !== undefined) this.#merchantCache.misses++;
+    if (reply.statusCode !== 504) return payload;
+    const route = routeOf(request);
+    if (!NEW_ORDER_ROUTES.has(route) && route !== "PUT /orders/:id/review") return payload;
+    return withOrderId(Buffer.from(payload as string | Uint8Array).toString(), request);
   }
 
   #acceptsOrders(): boolean {
-    return (this.#config?.current as FeatureConfig | undefined)?.features["acceptOrders"] ?? true;
+    const config = this.standard.administration.config.current as FeatureConfig | undefined;
+    return config?.features["acceptOrders"] ?? true;
   }
+}
+
+function routeOf({ method, routeOptions }: FastifyRequest): string {
+  return `${method} ${routeOptions.url}`;
 }

@@ -1,9 +1,9 @@
-import { dashboardFiles, type PageFile } from "@quorate/cluster/gateway/internal";
-import { sendProblem } from "@quorate/cluster/http/internal";
+import { dashboardFiles, type PageFile } from "@quorate/cluster/administration";
 import type { FastifyInstance } from "fastify";
 import type { LiveStatus } from "../live/report.ts";
 import type { MerchantRank } from "../ranking.ts";
 import { DASHBOARD } from "../dashboard.ts";
+import { sendProblem } from "./send-problem.ts";
 
 /** Adds `POST /rankings`, which ranks the merchants. Concurrent requests share one job. */
 export function rankingRoutes(

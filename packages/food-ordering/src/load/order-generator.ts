@@ -1,7 +1,7 @@
 import { ClusterError } from "@quorate/cluster";
 import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtime";
 import { readFile } from "node:fs/promises";
-import { ajv, describeSchemaErrors } from "@quorate/cluster/http/internal";
+import { Ajv } from "ajv";
 import type { ReviewRequest } from "../reviews.ts";
 import { ORDER_REQUEST_SCHEMA, type OrderItem, type OrderRequest } from "../orders.ts";
 
@@ -56,13 +56,15 @@ function skewedInteger(random: Random, count: number): number {
   return 1 + Math.floor(count * random.next() ** 2);
 }
 
-const isOrderRequest = ajv.compile(ORDER_REQUEST_SCHEMA);
+const isOrderRequest = new Ajv().compile(ORDER_REQUEST_SCHEMA);
 
 /** Validates an order. Returns a description of the error, or undefined if the order is valid. */
 export function validateOrder(value: unknown): string | undefined {
-  return isOrderRequest(value)
-    ? undefined
-    : describeSchemaErrors(isOrderRequest.errors ?? [], "the order");
+  const [error] = (!isOrderRequest(value) && isOrderRequest.errors) || [];
+  if (!error) return undefined;
+  const field = error.instancePath.replaceAll("/", ".");
+  const unknown: unknown = error.params["additionalProperty"];
+  return `the order${field} ${error.message}${typeof unknown === "string" ? `: ${unknown}` : ""}`;
 }
 
 /**

@@ -1,4 +1,3 @@
-/** The order service: orders, carts, purchases, reviews and merchants as one API. */
+/** The parts of the order service: orders, carts, purchases, reviews and merchants. */
 export { Merchants } from "./merchants.ts";
-export { orderApi } from "./order-routes.ts";
-export { startOrderService } from "./order-service.ts";
+export { type OrderService, startOrderService } from "./order-service.ts";

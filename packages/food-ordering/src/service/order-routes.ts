@@ -1,18 +1,8 @@
-import { type ApiResponse, type ApiRoutes, problem, respond } from "@quorate/cluster/http/internal";
+import { type ApiResponse, problem, respond } from "@quorate/cluster/app";
 import { REVIEW_REQUEST_SCHEMA, type ReviewRequest } from "../reviews.ts";
 import { type Placement, ID_SCHEMA, ORDER_REQUEST_SCHEMA, type OrderRequest } from "../orders.ts";
 import type { OrderStores } from "../stores.ts";
-
-/** The order routes, which the gateway forwards to a service. */
-export const ORDER_ROUTES = [
-  "POST /orders",
-  "PUT /orders/:id",
-  "GET /orders/:id",
-  "GET /orders/:id/delivery",
-  "PUT /orders/:id/review",
-  "GET /orders/:id/review",
-  "GET /merchants/:id/orders",
-] as const;
+import type { RouteTable } from "./route-table.ts";
 
 /**
  * The header with the ID for a new order. The gateway generates the ID, so that it can report it to
@@ -40,61 +30,56 @@ export const ORDER_HEADERS: object = {
 };
 const DEFAULT_LIMIT = 100;
 
-/** Creates the handlers for `ORDER_ROUTES`. */
-export function orderApi({
-  orders,
-  deliveries,
-  reviews,
-}: OrderStores): ApiRoutes<(typeof ORDER_ROUTES)[number]> {
-  return {
-    "POST /orders": {
-      schemas: { headers: ORDER_HEADERS, body: ORDER_REQUEST_SCHEMA },
-      handle: async ({ body, headers }) =>
-        placementResponse(await orders.place(body as OrderRequest, ...orderIdentifiers(headers))),
+/** An order never changes, so a late duplicate of the write that creates it is harmless. */
+export const ORDER_ROUTES: RouteTable<OrderStores> = {
+  "POST /orders": {
+    schemas: { headers: ORDER_HEADERS, body: ORDER_REQUEST_SCHEMA },
+    handle: async ({ body, headers }, { orders }) =>
+      placementResponse(await orders.place(body as OrderRequest, ...orderIdentifiers(headers))),
+  },
+  "PUT /orders/:id": {
+    schemas: { params: PARAMS, body: ORDER_REQUEST_SCHEMA },
+    isRepeatable: true,
+    handle: async ({ body, params }, { orders }) =>
+      placementResponse(await orders.put(params["id"]!, body as OrderRequest)),
+  },
+  "GET /orders/:id": {
+    schemas: { params: PARAMS },
+    handle: async ({ params: { id } }, { orders }) =>
+      foundOr404(await orders.find(id!), `order ${id} not found`),
+  },
+  "GET /orders/:id/delivery": {
+    schemas: { params: PARAMS },
+    handle: async ({ params: { id } }, { deliveries }) =>
+      foundOr404(await deliveries.find(id!), `order ${id} has no courier`),
+  },
+  "PUT /orders/:id/review": {
+    schemas: { params: PARAMS, body: REVIEW_REQUEST_SCHEMA },
+    handle: async ({ params: { id }, body }, { reviews }) => {
+      const reviewed = await reviews.put(id!, body as ReviewRequest);
+      switch (reviewed.kind) {
+        case "reviewed":
+          return respond(200, reviewed.review);
+        case "no-order":
+          return problem(404, `order ${id} not found`);
+        case "rejected":
+          return problem(503, `the review was not saved: ${reviewed.reason}`);
+        case "unknown":
+          return unknownReview(reviewed.reason, id);
+      }
     },
-    "PUT /orders/:id": {
-      schemas: { params: PARAMS, body: ORDER_REQUEST_SCHEMA },
-      handle: async ({ body, params }) =>
-        placementResponse(await orders.put(params["id"]!, body as OrderRequest)),
-    },
-    "GET /orders/:id": {
-      schemas: { params: PARAMS },
-      handle: async ({ params: { id } }) =>
-        foundOr404(await orders.find(id!), `order ${id} not found`),
-    },
-    "GET /orders/:id/delivery": {
-      schemas: { params: PARAMS },
-      handle: async ({ params: { id } }) =>
-        foundOr404(await deliveries.find(id!), `order ${id} has no courier`),
-    },
-    "PUT /orders/:id/review": {
-      schemas: { params: PARAMS, body: REVIEW_REQUEST_SCHEMA },
-      handle: async ({ params: { id }, body }) => {
-        const reviewed = await reviews.put(id!, body as ReviewRequest);
-        switch (reviewed.kind) {
-          case "reviewed":
-            return respond(200, reviewed.review);
-          case "no-order":
-            return problem(404, `order ${id} not found`);
-          case "rejected":
-            return problem(503, `the review was not saved: ${reviewed.reason}`);
-          case "unknown":
-            return unknownReview(reviewed.reason, id);
-        }
-      },
-    },
-    "GET /orders/:id/review": {
-      schemas: { params: PARAMS },
-      handle: async ({ params: { id } }) =>
-        foundOr404(await reviews.find(id!), `order ${id} has no review`),
-    },
-    "GET /merchants/:id/orders": {
-      schemas: { params: PARAMS, query: PAGE },
-      handle: async ({ params, query: { limit = DEFAULT_LIMIT, before } }) =>
-        respond(200, await orders.ofMerchant(params["id"]!, Number(limit), before)),
-    },
-  };
-}
+  },
+  "GET /orders/:id/review": {
+    schemas: { params: PARAMS },
+    handle: async ({ params: { id } }, { reviews }) =>
+      foundOr404(await reviews.find(id!), `order ${id} has no review`),
+  },
+  "GET /merchants/:id/orders": {
+    schemas: { params: PARAMS, query: PAGE },
+    handle: async ({ params, query: { limit = DEFAULT_LIMIT, before } }, { orders }) =>
+      respond(200, await orders.ofMerchant(params["id"]!, Number(limit), before)),
+  },
+};
 
 /** Extracts the idempotency key and the gateway's order ID from the headers. */
 export function orderIdentifiers(
@@ -128,17 +113,14 @@ export function placementResponse(placement: Placement): ApiResponse {
   }
 }
 
-/** The response for an order whose outcome is unknown. `orderId` is the ID to check, if known. */
-export function unknownPlacement(reason: string, orderId: string | undefined): ApiResponse {
-  const hint = orderId === undefined ? "" : `Check with GET /orders/${orderId}. `;
+function unknownPlacement(reason: string, orderId: string): ApiResponse {
   const detail =
     `the outcome is unknown (${reason}): the order may have been placed, or may be placed shortly. ` +
-    `${hint}It is safe to repeat a PUT, or a POST with an Idempotency-Key.`;
-  return problem(504, detail, { outcome: "unknown", ...(orderId !== undefined && { orderId }) });
+    `Check with GET /orders/${orderId}. It is safe to repeat a PUT, or a POST with an Idempotency-Key.`;
+  return problem(504, detail, { outcome: "unknown", orderId });
 }
 
-/** The response for a review whose outcome is unknown. */
-export function unknownReview(reason: string, orderId: string | undefined): ApiResponse {
+function unknownReview(reason: string, orderId: string | undefined): ApiResponse {
   const detail = `the outcome is unknown (${reason}): the review may have been saved, or may be saved shortly`;
   return problem(504, detail, { outcome: "unknown", orderId });
 }

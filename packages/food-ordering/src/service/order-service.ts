@@ -1,14 +1,11 @@
-import type { ApiRoutes } from "@quorate/cluster/http/internal";
 import type { KvClient } from "@quorate/kv";
 import type { LeaderlessClient } from "@quorate/leaderless-store";
 import type { ShardLocator } from "../shard-locator.ts";
-import { createOrderStores } from "../stores.ts";
-import { type CART_ORDER, type CART_ROUTES, cartApi, Carts } from "./carts.ts";
+import { createOrderStores, type OrderStores } from "../stores.ts";
+import { Carts } from "./carts.ts";
 import { MerchantCache } from "./merchant-cache.ts";
-import { type MERCHANT_ROUTES, merchantApi } from "./merchant-routes.ts";
 import { Merchants } from "./merchants.ts";
-import { type ORDER_ROUTES, orderApi } from "./order-routes.ts";
-import { type PURCHASE_ROUTES, purchaseApi, Purchases } from "./purchases.ts";
+import { Purchases } from "./purchases.ts";
 
 /** The clients that an order service uses. The caller owns them and stops them after the service. */
 export interface OrderServiceDependencies {
@@ -24,24 +21,17 @@ export interface OrderServiceDependencies {
   readonly carts: Pick<LeaderlessClient, "get" | "put">;
 }
 
-type Route =
-  | (
-      | typeof ORDER_ROUTES
-      | typeof PURCHASE_ROUTES
-      | typeof CART_ROUTES
-      | typeof MERCHANT_ROUTES
-    )[number]
-  | typeof CART_ORDER;
-
-/** A running order service. */
-export interface OrderService extends AsyncDisposable {
-  /** The route handlers. The caller serves them. */
-  readonly api: ApiRoutes<Route>;
-  /** Stops the background work. Stop serving `api` first. */
+/** The parts that the routes of a running order service use. */
+export interface OrderService extends OrderStores, AsyncDisposable {
+  readonly purchases: Purchases;
+  readonly carts: Carts;
+  readonly merchants: Merchants;
+  readonly cache: MerchantCache;
+  /** Stops the background work. Stop serving the routes first. */
   stop(): Promise<void>;
 }
 
-/** Creates the route handlers, and starts to resolve purchases that crashed services left behind. */
+/** Creates the service, and starts to resolve purchases that crashed services left behind. */
 export async function startOrderService({
   ring,
   stores,
@@ -54,14 +44,16 @@ export async function startOrderService({
   await purchases.start();
   const merchants = new Merchants(stores);
   const cache = new MerchantCache(merchants, stores);
-  const api = {
-    ...orderApi(orderStores),
-    ...purchaseApi(purchases),
-    ...cartApi(new Carts(carts, orders)),
-    ...merchantApi(merchants, cache),
-  };
   const stop = async (): Promise<void> => {
     await Promise.all([purchases.stop(), cache.stop()]);
   };
-  return { api, stop, [Symbol.asyncDispose]: stop };
+  return {
+    ...orderStores,
+    purchases,
+    carts: new Carts(carts, orders),
+    merchants,
+    cache,
+    stop,
+    [Symbol.asyncDispose]: stop,
+  };
 }

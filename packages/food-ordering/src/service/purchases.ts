@@ -1,4 +1,3 @@
-import { type ApiRoutes, problem, respond } from "@quorate/cluster/http/internal";
 import { scan, utf8, withPrefix } from "@quorate/kv";
 import { type Clock, pause, type Random, systemClock, systemRandom } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options/internal";
@@ -14,13 +13,10 @@ import {
   TransactionsError,
 } from "@quorate/transactions";
 import { rejectedBeforeWrite } from "../rejection.ts";
-import { placementResponse } from "./order-routes.ts";
 import {
   entriesOf,
-  ID_SCHEMA,
   newOrder,
   type Order,
-  ORDER_REQUEST_SCHEMA,
   type OrderRequest,
   ORDERS,
   type OrderStore,
@@ -198,48 +194,3 @@ export class Purchases {
 }
 
 class NotEnough extends Error {}
-
-/** The routes for purchases and supplies. */
-export const PURCHASE_ROUTES = ["PUT /purchases/:id", "PUT /supplies", "GET /supplies"] as const;
-
-const PARAMS = { type: "object", properties: { id: ID_SCHEMA } };
-const SUPPLIES_SCHEMA = {
-  type: "object",
-  minProperties: 1,
-  maxProperties: 100,
-  propertyNames: {
-    pattern: "^(money|portions|couriers)/.{1,200}$",
-    description: "a name that starts with money/, portions/ or couriers/",
-  },
-  additionalProperties: { type: "integer", minimum: 0, maximum: 1_000_000_000 },
-};
-
-export function purchaseApi(purchases: Purchases): ApiRoutes<(typeof PURCHASE_ROUTES)[number]> {
-  return {
-    "PUT /purchases/:id": {
-      schemas: { params: PARAMS, body: ORDER_REQUEST_SCHEMA },
-      handle: async ({ body, params }) => {
-        const purchase = await purchases.buy(params["id"]!, body as OrderRequest);
-        return purchase.kind === "not-enough"
-          ? problem(409, purchase.reason)
-          : placementResponse(purchase);
-      },
-    },
-    "PUT /supplies": {
-      schemas: { body: SUPPLIES_SCHEMA },
-      handle: async ({ body }) => {
-        const kind = await purchases.supply(body as Supplies);
-        if (kind === "committed") return respond(200, body);
-        if (kind === "rejected")
-          return problem(503, "the supplies were not changed; retry the request");
-        const detail =
-          "the outcome is unknown: the stores did not respond in time; check with GET /supplies";
-        return problem(504, detail, { outcome: "unknown" });
-      },
-    },
-    "GET /supplies": {
-      schemas: {},
-      handle: async () => respond(200, await purchases.supplies()),
-    },
-  };
-}

@@ -18,8 +18,7 @@ import { MetricsSnapshot } from "../metrics.ts";
 import type { ConnectedNodes } from "../../nodes/connected-nodes.ts";
 import { WatchedConfig } from "../../nodes/shared-config.ts";
 import { OutageLog } from "../outage-log.ts";
-import type { BalancedServices } from "../balanced-services.ts";
-import type { ServiceProcess } from "../service-balancer.ts";
+import type { ServiceBalancer, ServiceProcess } from "../service-balancer.ts";
 import { SupervisedProcess } from "../../supervisor/supervised-process.ts";
 import { ADMIN_PATH } from "../http/service-protocol.ts";
 import { excludeFromTraces, isApplicationRequest } from "../http/request-tracing.ts";
@@ -40,7 +39,7 @@ import {
   type LockStatus,
   statusRoutes,
 } from "./routes.ts";
-import { isIntended, Traffic } from "./traffic.ts";
+import { Traffic } from "./traffic.ts";
 import { type AuditedWrites, WriteAudit } from "./write-audit.ts";
 
 /** A process as the dashboard and alerts see it. With `onEvent`, failures show immediately. */
@@ -65,7 +64,7 @@ type Instance = ServiceInstance & { readonly id: string };
 export interface AdministrationOptions<S extends AdministeredStatus = AdministeredStatus> {
   readonly nodes: AdministeredNodes;
   /** The services that the gateway balances over. */
-  readonly services?: Pick<BalancedServices, "status" | "latencySums" | "processes">;
+  readonly services?: Pick<ServiceBalancer, "status" | "latencySums" | "processes">;
   /** Processes that are neither nodes nor services. */
   readonly others?: readonly OtherProcess[];
   /**
@@ -113,7 +112,7 @@ export interface AdministrationOptions<S extends AdministeredStatus = Administer
 
 const RULES: OptionRules<AdministrationOptions<never>> = {
   nodes: required(is.object("ClusterNodes or a RemoteCluster")),
-  services: is.object("a BalancedServices"),
+  services: is.object(),
   others: is.arrayOf(is.object()),
   status: is.function,
   metrics: is.function,
@@ -317,7 +316,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
       const { url: route = "unknown" } = routeOptions;
       durations.record(method, route, status, ms);
       if (!isApplicationRequest(request)) return;
-      this.traffic.record(ms, status >= 500 && !isIntended(reply));
+      this.traffic.record(ms, status >= 500 && !this.traffic.isIntended(reply));
       const location = status === 201 ? reply.getHeader("location") : undefined;
       if (typeof location === "string") this.#audit?.acknowledged(location);
     });

@@ -3,9 +3,8 @@ import {
   type DfsErrorCode,
   type DistributedFileSystem,
   type FileStatus,
-  type OpenFile,
 } from "@quorate/file-system";
-import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyInstance } from "fastify";
 import { Readable } from "node:stream";
 import { sendProblem } from "../http/answers.ts";
 import { markRoutes } from "./guard.ts";
@@ -53,17 +52,8 @@ const STATUSES: Readonly<Record<DfsErrorCode, number>> = {
   "wrong-folder": 503,
 };
 
-/**
- * Serves the cluster's file system under `/files`.
- *
- * @param more Adds further routes. Their bodies are left unparsed for `bodyOf`, and their file
- *   system errors become problem documents.
- */
-export function fileRoutes(
-  gateway: FastifyInstance,
-  files: DistributedFileSystem,
-  more?: (scope: FastifyInstance) => void,
-): void {
+/** Serves the cluster's file system under `/files`. */
+export function fileRoutes(gateway: FastifyInstance, files: DistributedFileSystem): void {
   void gateway.register(async (scope) => {
     scope.removeAllContentTypeParsers();
     scope.addContentTypeParser("*", (_request, _body, done) => done(null));
@@ -72,8 +62,6 @@ export function fileRoutes(
       if (!(error instanceof DfsError)) throw error;
       return sendProblem(reply, STATUSES[error.code], error.message);
     });
-    // These come first, because they belong to the application.
-    more?.(scope);
     markRoutes(scope, "operators");
     scope.get("/files/health", async () => {
       const health = await files.health();
@@ -92,12 +80,20 @@ export function fileRoutes(
         return { entries, next: entries[PAGE_SIZE - 1]?.name };
       },
     );
-    scope.get<OnePath>("/files", PATH, async ({ query }, reply) =>
-      sendFile(reply, await files.open(query.path), "application/octet-stream"),
-    );
+    scope.get<OnePath>("/files", PATH, async ({ query }, reply) => {
+      const file = await files.open(query.path);
+      const headers = {
+        "content-type": "application/octet-stream",
+        "content-length": file.length,
+        "x-content-type-options": "nosniff",
+      };
+      return reply.headers(headers).send(Readable.from(file.read(), { objectMode: false }));
+    });
     scope.put<OnePath>("/files", PATH, async (request) => {
       const { path, overwrite } = request.query;
-      await files.writeFile(path, bodyOf(request), { overwrite: overwrite === "true" });
+      // If the write stops reading early, the connection stays open for the response.
+      const body = request.raw.iterator({ destroyOnReturn: false });
+      await files.writeFile(path, body, { overwrite: overwrite === "true" });
       return { path };
     });
     scope.delete<OnePath>("/files", PATH, async ({ query: { path, recursive } }, reply) => {
@@ -105,19 +101,4 @@ export function fileRoutes(
       return existed ? { path } : sendProblem(reply, 404, `${path} does not exist`);
     });
   });
-}
-
-/** Streams a request's body. A handler that stops reading early can still send a response. */
-export function bodyOf({ raw }: Pick<FastifyRequest, "raw">): AsyncIterable<Buffer> {
-  return raw.iterator({ destroyOnReturn: false });
-}
-
-/** Streams a file as `type`, and forbids browsers to guess another type. */
-export function sendFile(reply: FastifyReply, file: OpenFile, type: string): FastifyReply {
-  const headers = {
-    "content-type": type,
-    "content-length": file.length,
-    "x-content-type-options": "nosniff",
-  };
-  return reply.headers(headers).send(Readable.from(file.read(), { objectMode: false }));
 }

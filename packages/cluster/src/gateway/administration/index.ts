@@ -21,6 +21,7 @@
  *
  * @packageDocumentation
  */
+export { dashboardFiles, type DashboardOptions, type PageFile } from "../../dashboard.ts";
 export type { KnownToken, Role } from "../../nodes/machines/access.ts";
 export type { Log } from "../../supervisor/log.ts";
 export { createProblemServer, type ServerOptions } from "../http/problem-server.ts";
@@ -31,6 +32,7 @@ export {
 } from "./administration.ts";
 export type { HealthSummary } from "./health-summary.ts";
 export type { PageOptions } from "./page-routes.ts";
+export type { PageState } from "./page-state.ts";
 export type { RateLimitOptions } from "./rate-limit.ts";
 export type { AdministeredStatus } from "./status.ts";
 export type { TrafficSample } from "./traffic.ts";

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from "@quorate/runtime";
-import { LatencyRecorder } from "../latency-recorder.ts";
+import { createHistogram, type RecordableHistogram } from "node:perf_hooks";
 import type { LatencySums } from "../service-balancer.ts";
 
 /** A gateway's request rate and latencies over an interval. */
@@ -32,17 +32,9 @@ export interface TrafficPoint {
 const INTERVAL_MS = 1_000;
 /** Five minutes. */
 const MAX_POINTS = 300;
+/** Histograms count in µs, with three significant digits. Longer latencies are clamped to a minute. */
+const LATENCY_RANGE_US = { lowest: 1, highest: 60_000_000 };
 const NO_SERVICES: LatencySums = { count: 0, queueMs: 0, processingMs: 0, transmissionMs: 0 };
-const INTENDED = new WeakSet<object>();
-
-/** Marks a reply as no failure whatever its status, as when an operator has disabled its route. */
-export function markIntended(reply: object): void {
-  INTENDED.add(reply);
-}
-
-export function isIntended(reply: object): boolean {
-  return INTENDED.has(reply);
-}
 
 /**
  * Counts a gateway's responses: in total, since the last sample, and per second for five minutes.
@@ -50,15 +42,16 @@ export function isIntended(reply: object): boolean {
 export class Traffic {
   readonly #sums: () => LatencySums;
   readonly #clock: Clock;
-  readonly #sinceSample = new LatencyRecorder();
+  readonly #sinceSample = createHistogram(LATENCY_RANGE_US);
   #sampledMs: number;
   #answered = 0;
   #failed = 0;
-  readonly #second = new LatencyRecorder();
+  readonly #second = createHistogram(LATENCY_RANGE_US);
   #failedBefore = 0;
   #sumsBefore: LatencySums;
   #points: readonly TrafficPoint[] = [];
   #timer: Timer | undefined;
+  readonly #intended = new WeakSet<object>();
 
   /** @param sums Returns the latency totals of the gateway's services, if it has any. */
   constructor(clock: Clock, sums: () => LatencySums = () => NO_SERVICES) {
@@ -68,11 +61,23 @@ export class Traffic {
     this.#sumsBefore = sums();
   }
 
+  /** Marks a reply as no failure whatever its status, as when an operator has disabled its route. */
+  markIntended(reply: object): void {
+    this.#intended.add(reply);
+  }
+
+  /** @internal */
+  isIntended(reply: object): boolean {
+    return this.#intended.has(reply);
+  }
+
   record(ms: number, isFailure: boolean): void {
     this.#answered++;
     if (isFailure) this.#failed++;
-    this.#sinceSample.record(ms);
-    this.#second.record(ms);
+    const { lowest, highest } = LATENCY_RANGE_US;
+    const microseconds = Math.min(highest, Math.max(lowest, Math.round(ms * 1_000)));
+    this.#sinceSample.record(microseconds);
+    this.#second.record(microseconds);
   }
 
   /** Response counts since the start. */
@@ -83,7 +88,7 @@ export class Traffic {
   /** Returns the rate and latencies since the last call. Latencies are 0 without responses. */
   sample(): TrafficSample {
     const nowMs = this.#clock.now();
-    const { count, p50Ms, p99Ms } = this.#sinceSample;
+    const { count, p50Ms, p99Ms } = summarize(this.#sinceSample);
     const perSecond = (count / Math.max(1, nowMs - this.#sampledMs)) * 1_000;
     this.#sinceSample.reset();
     this.#sampledMs = nowMs;
@@ -108,7 +113,7 @@ export class Traffic {
   }
 
   #point(): TrafficPoint {
-    const { count: answered, p50Ms, p99Ms, maxMs } = this.#second;
+    const { count: answered, p50Ms, p99Ms, maxMs } = summarize(this.#second);
     const parts = this.#parts();
     const point = {
       at: this.#clock.wallTime() / 1_000,
@@ -136,4 +141,13 @@ export class Traffic {
       transmissionMs: mean("transmissionMs"),
     };
   }
+}
+
+function summarize(
+  histogram: RecordableHistogram,
+): Record<"count" | "p50Ms" | "p99Ms" | "maxMs", number> {
+  const { count } = histogram;
+  const percentileMs = (percent: number): number =>
+    count === 0 ? 0 : histogram.percentile(percent) / 1_000;
+  return { count, p50Ms: percentileMs(50), p99Ms: percentileMs(99), maxMs: percentileMs(100) };
 }

@@ -17,6 +17,7 @@ export {
   sendToGateway,
   wholeNumber,
 } from "./ask-gateway.ts";
+export type { FileList } from "../administration/file-routes.ts";
 export { dashboardLink } from "../admin-token.ts";
 export { timeOf } from "./backup-commands.ts";
 export { addProcesses } from "./machine-commands.ts";

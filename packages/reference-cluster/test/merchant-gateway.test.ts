@@ -1,33 +1,33 @@
-import { Api, createProblemServer, healthRoutes } from "@quorate/cluster/http/internal";
-import { BalancedServices } from "@quorate/cluster/gateway/internal";
+import { Api, healthRoutes } from "@quorate/cluster/testing/internal";
+import { orderRoutes } from "@quorate/food-ordering/internal";
+import { startOrderService } from "@quorate/food-ordering/service/internal";
 import { startLocalKv } from "@quorate/kv/local";
-import { MemoryServices } from "@quorate/test-kit/memory-services";
+import { createHash } from "node:crypto";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { OrderGateway } from "../src/gateway.ts";
-import { startOrderService } from "../src/service/index.ts";
+import { createShardRing } from "../src/routing.ts";
+import { memoryGateway } from "./memory-gateway.ts";
+import { memoryNodes } from "./memory-nodes.ts";
+
+const sha256 = createHash("sha256").update("secret").digest("hex");
 
 async function setUp() {
   const store = await startLocalKv();
   const coordination = await store.client();
   const stores = new Map([["shard-1", coordination]]);
-  const ring = { locate: () => "shard-1", shares: () => new Map([["shard-1", 1]]) };
   const carts = { get: vi.fn<() => never>(), put: vi.fn<() => never>() };
-  const service = await startOrderService({ ring, stores, coordination, carts });
-  const network = new MemoryServices();
-  network.add("s1", new Api({ ...service.api, ...healthRoutes(() => true) }));
-  const endpoint = { id: "s1", host: "127.0.0.1", port: 1, metadata: { transportPort: "1" } };
-  const services = new BalancedServices([endpoint], network);
-  const nodes = { stores, coordination, status: vi.fn<() => never>() };
-  const gateway = new OrderGateway({ nodes, ring, services, rank: async () => [] });
-  const server = createProblemServer();
-  gateway.addRoutes(server, { seen: undefined });
+  const service = await startOrderService({
+    ring: createShardRing(1),
+    stores,
+    coordination,
+    carts,
+  });
   onTestFinished(async () => {
-    await server.close();
-    await services.stop();
     await service.stop();
     await store[Symbol.asyncDispose]();
   });
-  return { gateway, server };
+  const api = new Api({ ...orderRoutes(() => service), ...healthRoutes(() => true) });
+  const localToken = { name: "up", role: "admin", sha256 };
+  return memoryGateway({ nodes: memoryNodes(stores), api, localToken });
 }
 
 it("a merchant is written only if its precondition holds, and a review rejects one", async () => {
@@ -49,7 +49,7 @@ it("a merchant is written only if its precondition holds, and a review rejects o
 });
 
 it("the gateway counts the services' cache hits and misses for the dashboard", async () => {
-  const { gateway, server } = await setUp();
+  const { server } = await setUp();
   const payload = { name: "Ramen-Ya", district: "Altona", menu: [] };
   await server.inject({ method: "PUT", url: "/merchants/m1", payload });
   let reads = 0;
@@ -62,7 +62,8 @@ it("the gateway counts the services' cache hits and misses for the dashboard", a
     },
     { timeout: 20_000 },
   );
-  const state = await gateway.administrationOptions().page.state();
+  const headers = { authorization: "Bearer secret" };
+  const state = (await server.inject({ url: "/dashboard", headers })).json();
   expect(reads).toBeGreaterThan(1);
   expect(state.merchantCache).toEqual({ hits: 1, misses: reads - 1 });
 });
