@@ -32,9 +32,7 @@ it("a PATCH that shares its schema with a PUT changes only the fields that it ha
   expect(booking).toEqual({ name: "Ada L.", guests: 4, isPaid: true });
 });
 
-it("a service's write under /keys is named at startup until it has a role", async () => {
-  const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-  onTestFinished(() => warn.mockRestore());
+it("a service's write under /keys needs the role write, unless it has another", async () => {
   await using store = await startLocalKv();
   await using coordination = await store.client();
   const nodes = { coordination, config: {}, processes: { processes: [] }, members: { stop() {} } };
@@ -50,9 +48,6 @@ it("a service's write under /keys is named at startup until it has a role", asyn
     return (await gateway.inject({ method: "DELETE", url: "/keys/7", headers })).statusCode;
   };
 
-  await revoke({});
+  expect(await revoke({})).toBe(200);
   expect(await revoke({ routeRoles: { "DELETE /keys/:id": "admin" } })).toBe(403);
-  expect(warn.mock.calls).toEqual([
-    [expect.stringContaining("DELETE /keys/:id"), expect.anything()],
-  ]);
 });

@@ -12,7 +12,7 @@ const record = (message: string, fields?: object): void =>
 const log = { debug: record, info: record, warn: record, error: record };
 
 const gateway = createProblemServer();
-guard(gateway, new Access(tokens.map(({ known }) => known)), log);
+guard(gateway, new Access(tokens.map(({ known }) => known)), { log });
 const ROUTES = [
   "GET /healthz",
   "GET /status",
@@ -45,7 +45,7 @@ async function statusOf(request: string, role?: Role, server = gateway): Promise
   return (await server.inject({ method: method as "GET", url, headers })).statusCode;
 }
 
-describe("the guard of a gateway", () => {
+describe("the guard of the routes that an application adds to a gateway", () => {
   it.each([
     ["GET /healthz", [200, 200, 200, 200]],
     ["GET /status", [401, 200, 200, 200]],
@@ -83,32 +83,20 @@ describe("the roles of a service's routes", () => {
   async function start(roles: Record<string, Role>) {
     const server = createProblemServer();
     const routes = ["GET /stores/:id", "DELETE /keys/:id", "GET /keys/:id", "POST /orders"];
-    await server.register(forwardRoutes(service, routes));
-    await server.register(forwardRoutes(service, ["POST /"]), { prefix: "/files/mine" });
-    await server.register(forwardRoutes(service, ["PUT /config/mine"], { isPublic: true }));
-    const warnings: string[] = [];
+    void server.register(forwardRoutes(service, [...routes, "POST /files/mine"]));
     const access = new Access(tokens.map(({ known }) => known));
-    guard(server, access, { info: () => {}, warn: (text) => void warnings.push(text) }, roles);
+    guard(server, access, { routeRoles: roles });
     await server.ready();
-    return { server, warnings };
+    return { server };
   }
 
-  it("are requested at startup for each route under an admin path", async () => {
-    const { warnings } = await start({});
-    expect(warnings.map((warning) => /"(.*?)"/.exec(warning)?.[1])).toEqual([
-      "GET /stores/:id",
-      "DELETE /keys/:id",
-      "POST /files/mine",
-    ]);
-  });
-
-  it("stop the start if one names no route, and otherwise cause no warning", async () => {
+  it("stop the start if one names no route", async () => {
     const roles = {
       "GET /stores/:id": "read",
       "DELETE /keys/:id": "admin",
       "POST /files/mine": "write",
     };
-    expect((await start(roles)).warnings).toEqual([]);
+    await start(roles);
     await expect(start({ ...roles, "POST /order": "admin" })).rejects.toMatchObject({
       code: "invalid-option",
       message: expect.stringContaining("no route table has POST /order,"),

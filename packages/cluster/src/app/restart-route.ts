@@ -1,5 +1,6 @@
 import type { KvClient } from "@quorate/kv";
 import type { FastifyInstance } from "fastify";
+import { needs } from "../gateway/administration/route-roles.ts";
 import { SINGLE_CHANGE } from "../gateway/administration/routes.ts";
 import { ADMIN_PATH } from "../gateway/http/service-protocol.ts";
 import { restartInTurn, type RestartTarget } from "./rolling-restart.ts";
@@ -30,7 +31,7 @@ export function restartRoute(
   const running = new Set<Promise<unknown>>();
   gateway.post<RestartRequest>(
     `${ADMIN_PATH}/processes/:name/restart`,
-    { ...SINGLE_CHANGE, schema: { body: BODY } },
+    needs("admin", { ...SINGLE_CHANGE, schema: { body: BODY } }),
     async ({ params: { name }, body }) => {
       const { waitSeconds = DEFAULT_WAIT_SECONDS, allowDowntime = false } = body ?? {};
       const warnings: string[] = [];

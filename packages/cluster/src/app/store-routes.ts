@@ -1,7 +1,8 @@
-/** The routes of the `store` commands. Like everything under `/stores/`, they need the admin role. */
+/** The routes of the `store` commands. Even a read needs the admin role, because it exposes stored data. */
 import { isUtf8 } from "node:buffer";
 import { ALL_KEYS, type ExtendedKvClient, type KvClient } from "@quorate/kv";
 import type { FastifyInstance } from "fastify";
+import { needs } from "../gateway/administration/route-roles.ts";
 import { sendProblem } from "../gateway/http/answers.ts";
 import { ADMIN_PATH } from "../gateway/http/service-protocol.ts";
 import { invalid } from "./cluster-plan.ts";
@@ -60,28 +61,36 @@ export function storeRoutes(gateway: FastifyInstance, stores: ReadonlyMap<string
     if (found) return found;
     throw invalid(`unknown store ${store}; the cluster has ${[...stores.keys()].join(", ")}`);
   };
-  gateway.get<OneKey>(`${path}/key`, { schema: { querystring } }, async (request, reply) => {
-    const entry = await storeOf(request.params).get(request.query.key);
-    if (!entry) return sendProblem(reply, 404, "the key does not exist");
-    const bytes = Buffer.from(entry.value);
-    const value = isUtf8(bytes) ? { value: String(bytes) } : { base64: bytes.toString("base64") };
-    void reply.header("cache-control", "no-store");
-    return { ...value, modRevision: entry.modRevision } satisfies ShownEntry;
-  });
+  gateway.get<OneKey>(
+    `${path}/key`,
+    needs("admin", { schema: { querystring } }),
+    async (request, reply) => {
+      const entry = await storeOf(request.params).get(request.query.key);
+      if (!entry) return sendProblem(reply, 404, "the key does not exist");
+      const bytes = Buffer.from(entry.value);
+      const value = isUtf8(bytes) ? { value: String(bytes) } : { base64: bytes.toString("base64") };
+      void reply.header("cache-control", "no-store");
+      return { ...value, modRevision: entry.modRevision } satisfies ShownEntry;
+    },
+  );
   gateway.put<OneKey & { readonly Body: { readonly value: string } }>(
     `${path}/key`,
-    { schema: { querystring, body }, bodyLimit: MAX_BODY_BYTES },
+    needs("admin", { schema: { querystring, body }, bodyLimit: MAX_BODY_BYTES }),
     async (request) => {
       const key = writable(request.query.key);
       const { revision } = committed(await storeOf(request.params).put(key, request.body.value));
       return { revision };
     },
   );
-  gateway.delete<OneKey>(`${path}/key`, { schema: { querystring } }, async ({ params, query }) => {
-    const { deleted } = committed(await storeOf(params).delete(writable(query.key)));
-    return { deleted };
-  });
-  gateway.post<OneStore>(`${path}/reclaim`, async ({ params }) => {
+  gateway.delete<OneKey>(
+    `${path}/key`,
+    needs("admin", { schema: { querystring } }),
+    async ({ params, query }) => {
+      const { deleted } = committed(await storeOf(params).delete(writable(query.key)));
+      return { deleted };
+    },
+  );
+  gateway.post<OneStore>(`${path}/reclaim`, needs("admin"), async ({ params }) => {
     // The nodes create their clients with `createKvClient`.
     const store = storeOf(params) as ExtendedKvClient;
     const { revision } = await store.range(ALL_KEYS, { countOnly: true });

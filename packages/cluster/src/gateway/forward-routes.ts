@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { problem, sendAnswer, unknownOutcome } from "./http/answers.ts";
 import { apiRequest } from "./http/api.ts";
-import { type ForwardedRoute, recordTableRoute } from "./http/forwarded-route.ts";
+import type { ForwardedRoute } from "./http/forwarded-route.ts";
 import { isReadMethod, parseRouteName } from "./http/route-name.ts";
 import { SERVED_BY } from "./http/service-protocol.ts";
 import type { BalancedServices } from "./balanced-services.ts";
@@ -60,9 +60,6 @@ export function forwardRoutes(
     gateway.addContentTypeParser("application/json", { parseAs: "buffer" }, (_, body, done) =>
       done(null, body),
     );
-    gateway.addHook("onRoute", ({ method, url }) => {
-      recordTableRoute(gateway, { method: String(method), url, isPublic });
-    });
     // This runs before the hooks that an application adds to the gateway.
     gateway.addHook("onRequest", ({ raw: { headers } }, _reply, done) => {
       for (const name in headers) if (name.startsWith(INTERNAL_PREFIX)) delete headers[name];

@@ -23,7 +23,7 @@ import { SupervisedProcess } from "../../supervisor/supervised-process.ts";
 import { ADMIN_PATH } from "../http/service-protocol.ts";
 import { excludeFromTraces, isApplicationRequest } from "../http/request-tracing.ts";
 import { backupRoutes } from "./backup-routes.ts";
-import { guard, markRoutes } from "./guard.ts";
+import { guard } from "./guard.ts";
 import { sampleOf } from "./health-sample.ts";
 import type { HealthSummary } from "./health-summary.ts";
 import { drillRoutes, PAGE_RULES, type PageOptions, pageRoutes } from "./page-routes.ts";
@@ -31,7 +31,7 @@ import { PageStates } from "./page-state.ts";
 import type { AdministeredStatus } from "./status.ts";
 import { limitRate, RATE_LIMIT_RULES, type RateLimitOptions } from "./rate-limit.ts";
 import { RequestDurations } from "./request-durations.ts";
-import { ROUTE_ROLES_RULE } from "./route-roles.ts";
+import { needs, ROUTE_ROLES_RULE } from "./route-roles.ts";
 import {
   type ChangedNodes,
   changeRoutes,
@@ -159,7 +159,15 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     clock: Clock = systemClock,
   ) {
     validate.options<AdministrationOptions<S>>("Administration", options, RULES);
-    const { nodes, services, tokens = [], routeRoles, rateLimit, log, isDemo = false } = options;
+    const {
+      nodes,
+      services,
+      tokens = [],
+      routeRoles = {},
+      rateLimit,
+      log,
+      isDemo = false,
+    } = options;
     this.#options = options;
     this.#clock = clock;
     const { status = () => this.#defaultStatus() as Promise<S>, isRestarting } = options;
@@ -193,7 +201,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
 
     const access = new Access(options.localToken ? [...tokens, options.localToken] : tokens);
     if (rateLimit) limitRate(gateway, rateLimit, access);
-    guard(gateway, access, log, routeRoles, tokens.length === 0);
+    guard(gateway, access, { log, routeRoles, isOpen: tokens.length === 0 });
     const states = new PageStates({
       status: this.#status,
       locks: this.locks,
@@ -214,7 +222,6 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     const durations = this.#recordResponses(gateway);
     const routes = async (scope: FastifyInstance): Promise<void> => {
       excludeFromTraces(scope);
-      markRoutes(scope, "operators");
       statusRoutes(scope, {
         status: this.#status,
         backgroundProcesses: () => this.#backgroundProcesses(),
@@ -324,7 +331,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
   }
 
   #addMetrics(gateway: FastifyInstance, durations: RequestDurations): void {
-    gateway.get("/metrics", async (_request, reply) => {
+    gateway.get("/metrics", needs("read"), async (_request, reply) => {
       const status = await this.#status();
       // A new snapshot per request drops removed nodes and keeps concurrent scrapes apart.
       const snapshot = new MetricsSnapshot();

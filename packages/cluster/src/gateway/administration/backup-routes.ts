@@ -12,6 +12,7 @@ import type { BackupCluster, Counts } from "../../nodes/backup/backup-cluster.ts
 import { HEADERS, splitParts } from "../../nodes/backup/wire-format.ts";
 import { sendProblem } from "../http/answers.ts";
 import { COORDINATION } from "../../nodes/coordination.ts";
+import { needs } from "./route-roles.ts";
 
 interface Named {
   readonly Params: { readonly name: string };
@@ -61,8 +62,8 @@ const CONFLICTS = [
 ];
 
 /**
- * Adds the routes that the `backup` commands use. Without `cluster`, only single shards can be
- * backed up and restored.
+ * Adds the routes that the `backup` commands use. A backup exposes all data at once, so even
+ * reading one needs the admin role.
  */
 export function backupRoutes(
   gateway: FastifyInstance,
@@ -88,18 +89,22 @@ function storeRoutes(
   storeOf: (name: string) => RoutedStore | undefined,
 ): void {
   const path = "/stores/:name/backup";
-  gateway.get<Named & FromRevision>(path, FROM, async ({ params: { name }, query }, reply) => {
-    const store = storeOf(name);
-    if (!store) return sendProblem(reply, 404, `unknown store ${name}`);
-    try {
-      const part = await store.exportFrom(Number(query.from), { timeoutMs: EXPORT_TIMEOUT_MS });
-      const headers = await headersOf(part);
-      return await reply.type(BYTES).headers(headers).send(Readable.from(part));
-    } catch (error) {
-      return sendKvError(reply, error);
-    }
-  });
-  gateway.put<Named & Upload>(path, async ({ params: { name }, body }, reply) => {
+  gateway.get<Named & FromRevision>(
+    path,
+    needs("admin", FROM),
+    async ({ params: { name }, query }, reply) => {
+      const store = storeOf(name);
+      if (!store) return sendProblem(reply, 404, `unknown store ${name}`);
+      try {
+        const part = await store.exportFrom(Number(query.from), { timeoutMs: EXPORT_TIMEOUT_MS });
+        const headers = await headersOf(part);
+        return await reply.type(BYTES).headers(headers).send(Readable.from(part));
+      } catch (error) {
+        return sendKvError(reply, error);
+      }
+    },
+  );
+  gateway.put<Named & Upload>(path, needs("admin"), async ({ params: { name }, body }, reply) => {
     const store = storeOf(name);
     if (!store) return sendProblem(reply, 404, `unknown store ${name}`);
     if (!(body instanceof Readable)) return sendProblem(reply, 415, `the body must be ${BYTES}`);
@@ -140,11 +145,11 @@ function sendKvError(reply: FastifyReply, error: unknown): FastifyReply {
  * section, which is data outside the key-value stores, such as the queue or the files.
  */
 function clusterRoutes(gateway: FastifyInstance, cluster: BackupCluster): void {
-  gateway.get("/backup", () => cluster.layout());
-  gateway.post("/backup/cut", READ_ONLY, () => cluster.cut());
+  gateway.get("/backup", needs("admin"), () => cluster.layout());
+  gateway.post("/backup/cut", needs("admin", READ_ONLY), () => cluster.cut());
   gateway.post<Named & Positions>(
     "/backup/sections/:name/export",
-    POSITIONS,
+    needs("admin", POSITIONS),
     async ({ params: { name }, body: { position, since } }, reply) => {
       const { isFull, isEmpty, chunks } = await cluster.exportSection(name, position, since);
       const isSkipped = isEmpty && since !== undefined;
@@ -153,19 +158,29 @@ function clusterRoutes(gateway: FastifyInstance, cluster: BackupCluster): void {
       return reply.send(Readable.from(isSkipped ? [] : chunks));
     },
   );
-  gateway.put<Named & Upload>("/backup/sections/:name", async ({ params, body }, reply) => {
-    if (!(body instanceof Readable)) return sendProblem(reply, 415, `the body must be ${BYTES}`);
-    try {
-      return { counts: await importUpload(cluster, params.name, body) };
-    } catch (error) {
-      if (!(error instanceof BackupRecordsError)) throw error;
-      return sendProblem(reply, 400, error.message);
-    }
-  });
+  gateway.put<Named & Upload>(
+    "/backup/sections/:name",
+    needs("admin"),
+    async ({ params, body }, reply) => {
+      if (!(body instanceof Readable)) return sendProblem(reply, 415, `the body must be ${BYTES}`);
+      try {
+        return { counts: await importUpload(cluster, params.name, body) };
+      } catch (error) {
+        if (!(error instanceof BackupRecordsError)) throw error;
+        return sendProblem(reply, 400, error.message);
+      }
+    },
+  );
   const done = { done: true };
-  gateway.post("/backup/restore/check", READ_ONLY, () => cluster.requireEmpty().then(() => done));
-  gateway.post("/backup/restore/begin", () => cluster.beginRestore().then(() => done));
-  gateway.post("/backup/restore/finish", () => cluster.finishRestore().then(() => done));
+  gateway.post("/backup/restore/check", needs("admin", READ_ONLY), () =>
+    cluster.requireEmpty().then(() => done),
+  );
+  gateway.post("/backup/restore/begin", needs("admin"), () =>
+    cluster.beginRestore().then(() => done),
+  );
+  gateway.post("/backup/restore/finish", needs("admin"), () =>
+    cluster.finishRestore().then(() => done),
+  );
 }
 
 /**

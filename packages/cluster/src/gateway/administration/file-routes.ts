@@ -7,7 +7,7 @@ import {
 import type { FastifyInstance } from "fastify";
 import { Readable } from "node:stream";
 import { sendProblem } from "../http/answers.ts";
-import { markRoutes } from "./guard.ts";
+import { needs } from "./route-roles.ts";
 
 /** The response of `GET /files/list`. The listing of a file contains only that file. */
 export interface FileList {
@@ -62,15 +62,14 @@ export function fileRoutes(gateway: FastifyInstance, files: DistributedFileSyste
       if (!(error instanceof DfsError)) throw error;
       return sendProblem(reply, STATUSES[error.code], error.message);
     });
-    markRoutes(scope, "operators");
-    scope.get("/files/health", async () => {
+    scope.get("/files/health", needs("read"), async () => {
       const health = await files.health();
       // The `fs health` command of 0.2.0 reads `tooFew`.
       return { ...health, tooFew: health.underReplicated };
     });
     scope.get<OnePath>(
       "/files/list",
-      PATH,
+      needs("read", PATH),
       async ({ query: { path, after = "" } }): Promise<FileList> => {
         const own = await files.status(path);
         if (own?.kind === "file") return { entries: [own] };
@@ -80,7 +79,7 @@ export function fileRoutes(gateway: FastifyInstance, files: DistributedFileSyste
         return { entries, next: entries[PAGE_SIZE - 1]?.name };
       },
     );
-    scope.get<OnePath>("/files", PATH, async ({ query }, reply) => {
+    scope.get<OnePath>("/files", needs("read", PATH), async ({ query }, reply) => {
       const file = await files.open(query.path);
       const headers = {
         "content-type": "application/octet-stream",
@@ -89,16 +88,20 @@ export function fileRoutes(gateway: FastifyInstance, files: DistributedFileSyste
       };
       return reply.headers(headers).send(Readable.from(file.read(), { objectMode: false }));
     });
-    scope.put<OnePath>("/files", PATH, async (request) => {
+    scope.put<OnePath>("/files", needs("admin", PATH), async (request) => {
       const { path, overwrite } = request.query;
       // If the write stops reading early, the connection stays open for the response.
       const body = request.raw.iterator({ destroyOnReturn: false });
       await files.writeFile(path, body, { overwrite: overwrite === "true" });
       return { path };
     });
-    scope.delete<OnePath>("/files", PATH, async ({ query: { path, recursive } }, reply) => {
-      const existed = await files.remove(path, { recursive: recursive === "true" });
-      return existed ? { path } : sendProblem(reply, 404, `${path} does not exist`);
-    });
+    scope.delete<OnePath>(
+      "/files",
+      needs("admin", PATH),
+      async ({ query: { path, recursive } }, reply) => {
+        const existed = await files.remove(path, { recursive: recursive === "true" });
+        return existed ? { path } : sendProblem(reply, 404, `${path} does not exist`);
+      },
+    );
   });
 }

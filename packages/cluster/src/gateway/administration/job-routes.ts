@@ -11,6 +11,7 @@ import type { FastifyInstance } from "fastify";
 import { ChangeRejected, ClusterError } from "../../cluster-error.ts";
 import { sendProblem } from "../http/answers.ts";
 import { DEAD_JOBS_PATH } from "../http/service-protocol.ts";
+import { needs } from "./route-roles.ts";
 import { partsOf } from "../part-status.ts";
 import type { ConnectedNodes } from "../../nodes/connected-nodes.ts";
 import { QUEUE } from "../../nodes/part-list.ts";
@@ -107,7 +108,7 @@ export function jobRoutes(
     });
     routes.get<{ Querystring: Scope & { readonly limit?: string } }>(
       DEAD_JOBS_PATH,
-      { schema: { querystring } },
+      needs("admin", { schema: { querystring } }),
       async ({ query }, reply): Promise<LetterList> => {
         const limit = Number(query.limit ?? DEFAULT_LETTERS);
         if (limit > MAX_LETTERS)
@@ -134,7 +135,7 @@ export function jobRoutes(
     for (const action of ["retry", "discard"] as const) {
       routes.post<{ Body: Scope & RetryOptions & { readonly ids: string | readonly string[] } }>(
         `${DEAD_JOBS_PATH}/${action}`,
-        { schema: { body: BODIES[action] } },
+        needs("admin", { schema: { body: BODIES[action] } }),
         async ({ body: { ids, toGroup, ...scope } }): Promise<DeadLetterResult> => {
           const { queue, sources } = await open(scope);
           let resolved = 0;

@@ -3,8 +3,8 @@ import type { FastifyInstance } from "fastify";
 import { dashboardFiles, type DashboardOptions } from "../../dashboard.ts";
 import { type Drill, DRILLS, type Drills } from "../drills.ts";
 import { sendProblem } from "../http/answers.ts";
-import { markRoutes } from "./guard.ts";
 import type { PageStates } from "./page-state.ts";
+import { needs } from "./route-roles.ts";
 import { SINGLE_CHANGE } from "./routes.ts";
 
 /** Options for a dashboard with custom panels. */
@@ -53,17 +53,16 @@ export function pageRoutes(
 ): void {
   gateway.get<{ Querystring: { readonly event?: string; readonly second?: string } }>(
     PAGE,
-    { schema: { querystring: CURSOR } },
+    needs("read", { schema: { querystring: CURSOR } }),
     ({ query: { event = "0", second = "0" } }, reply) => {
       void reply.header("cache-control", "no-store");
       return states.current({ event: Number(event), second: Number(second) });
     },
   );
   void gateway.register(async (pages) => {
-    markRoutes(pages, "public");
     const { prefix } = pages;
     for (const [path, { headers, body }] of await dashboardFiles({ ...options, prefix })) {
-      pages.get(path, (_request, reply) => reply.headers(headers).send(body));
+      pages.get(path, needs("none"), (_request, reply) => reply.headers(headers).send(body));
     }
   });
 }
@@ -72,7 +71,7 @@ export function pageRoutes(
 export function drillRoutes(gateway: FastifyInstance, drills: Drills): void {
   gateway.post<{ Params: { readonly id: string; readonly drill: Drill } }>(
     "/processes/:id/:drill",
-    { ...SINGLE_CHANGE, schema: { params: ONE_PROCESS } },
+    needs("admin", { ...SINGLE_CHANGE, schema: { params: ONE_PROCESS } }),
     ({ params: { id, drill } }, reply) => {
       if (!drills.knows(id)) return sendProblem(reply, 404, `unknown process ${id}`);
       drills.run(drill, id);

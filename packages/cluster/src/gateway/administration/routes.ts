@@ -14,6 +14,7 @@ import type { MemberChanges } from "../../nodes/member-changes.ts";
 import type { WantedChange } from "../../nodes/plan-change.ts";
 import type { WatchedConfig } from "../../nodes/shared-config.ts";
 import { partsOf } from "../part-status.ts";
+import { needs } from "./route-roles.ts";
 import type { AdministeredStatus } from "./status.ts";
 
 /** The operations on nodes that the admin routes call. */
@@ -89,25 +90,27 @@ export function changeRoutes(
   watched: Pick<WatchedConfig, "take">,
 ): void {
   const { config, members } = nodes;
-  gateway.get("/config", () => config.get());
-  gateway.patch<Setting>("/config", SETTING, async ({ body: { name, value } }) => {
+  gateway.get("/config", needs("read"), () => config.get());
+  gateway.patch<Setting>("/config", needs("admin", SETTING), async ({ body: { name, value } }) => {
     const changed = await config.set(name, value);
     watched.take(changed);
     return changed;
   });
-  gateway.post<Joining>("/nodes", JOINING, ({ body }) =>
+  gateway.post<Joining>("/nodes", needs("admin", JOINING), ({ body }) =>
     nodes.change({ joins: true, ...newNode(body) }),
   );
-  gateway.post<OneNode>("/nodes/:id/remove", SINGLE_CHANGE, ({ params: { id } }) =>
+  gateway.post<OneNode>("/nodes/:id/remove", needs("admin", SINGLE_CHANGE), ({ params: { id } }) =>
     nodes.change({ joins: false, leaves: id }),
   );
-  gateway.post<OneNode & Joining>("/nodes/:id/replace", JOINING, ({ params: { id }, body }) =>
-    nodes.change({ joins: true, leaves: id, ...newNode(body) }),
+  gateway.post<OneNode & Joining>(
+    "/nodes/:id/replace",
+    needs("admin", JOINING),
+    ({ params: { id }, body }) => nodes.change({ joins: true, leaves: id, ...newNode(body) }),
   );
-  gateway.post<OneNode>("/nodes/:id/repair", SINGLE_CHANGE, ({ params: { id } }) =>
+  gateway.post<OneNode>("/nodes/:id/repair", needs("admin", SINGLE_CHANGE), ({ params: { id } }) =>
     members.repair(id),
   );
-  gateway.post("/keys/rotate", () => nodes.rotateKeys());
+  gateway.post("/keys/rotate", needs("admin"), () => nodes.rotateKeys());
 }
 
 function newNode(body: Joining["Body"]): Pick<WantedChange, "newNode"> {
@@ -137,7 +140,7 @@ export function statusRoutes(
   gateway: FastifyInstance,
   { status, backgroundProcesses, needsServices, locks, alerts, events }: StatusSources,
 ): void {
-  gateway.get("/status", async () => {
+  gateway.get("/status", needs("read"), async () => {
     const current = await status();
     const parts = partsOf(current.nodes);
     return {
@@ -147,7 +150,7 @@ export function statusRoutes(
       ...current,
     };
   });
-  gateway.get("/healthz", async (_request, reply) => {
+  gateway.get("/healthz", needs("none"), async (_request, reply) => {
     if (isDraining(gateway.server)) return sendProblem(reply, 503, "the gateway is stopping");
     const current = await status();
     const { leader, shards, services } = current;
@@ -162,17 +165,17 @@ export function statusRoutes(
     const without = shards.filter((shard) => shard.leader === undefined).map(({ name }) => name);
     return sendProblem(reply, 503, `no leader for ${without.join(", ")}`);
   });
-  gateway.get("/locks", async (_request, reply) => {
+  gateway.get("/locks", needs("read"), async (_request, reply) => {
     try {
       return { locks: await locks() };
     } catch (error) {
       return sendProblem(reply, 503, `the locks cannot be read: ${(error as Error).message}`);
     }
   });
-  gateway.get("/alerts", () => ({ alerts: alerts.firing }));
+  gateway.get("/alerts", needs("read"), () => ({ alerts: alerts.firing }));
   gateway.get<{ Querystring: { readonly after?: string } }>(
     "/events",
-    EVENTS,
+    needs("read", EVENTS),
     ({ query: { after = "0" } }) => ({ events: events.after(Number(after)) }),
   );
 }
