@@ -1,5 +1,5 @@
 import { startLocalKv } from "@quorate/kv/local";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it } from "vitest";
 import { Administration, createProblemServer } from "../src/gateway/administration/index.ts";
 import { respond } from "../src/gateway/http/answers.ts";
 import { Api } from "../src/gateway/http/api.ts";
@@ -7,8 +7,6 @@ import { forwardRoutes } from "../src/gateway/forward-routes.ts";
 import { generateToken } from "../src/nodes/machines/access.ts";
 
 it("a PATCH that shares its schema with a PUT changes only the fields that it has", async () => {
-  const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-  onTestFinished(() => warn.mockRestore());
   const properties = {
     name: { type: "string" },
     guests: { type: "integer", default: 1 },

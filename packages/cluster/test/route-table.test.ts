@@ -47,13 +47,6 @@ describe("a route's schemas", () => {
   });
 
   describe("keep a request that is valid as it was sent", () => {
-    const warnings = (): string[] => {
-      const messages: string[] = [];
-      const warn = vi.spyOn(process, "emitWarning");
-      warn.mockImplementation((message) => void messages.push(String(message)));
-      onTestFinished(() => warn.mockRestore());
-      return messages;
-    };
     const [string, integer] = [{ type: "string" }, { type: "integer" }];
     const tags = { type: "array", items: string };
 
@@ -76,11 +69,9 @@ describe("a route's schemas", () => {
       expect(await get("/?limit=5")).toEqual({ a: expected, limit: 5, page: 1 });
     });
 
-    it("in a path, with a warning if it could be converted", async () => {
-      const messages = warnings();
+    it("in a path, even if it could be converted", async () => {
       const params = object({ id: { anyOf: [integer, string] }, floor: integer });
       expect(await send("GET /:id/:floor", { params }, "/007/2")).toEqual({ id: "007", floor: 2 });
-      expect(messages).toEqual([expect.stringContaining("params.id of GET /:id/:floor")]);
     });
 
     it("in a body, by skipping only the invalid defaults", async () => {
@@ -96,15 +87,12 @@ describe("a route's schemas", () => {
       expect(await send("POST /", { body }, "/", { b: 2 })).toEqual({ b: 2 });
     });
 
-    it("in the body of a PATCH, with a warning about its defaults", async () => {
-      const messages = warnings();
-      await send("PATCH /", { body: object({ default: string }) }, "/", {});
+    it("in the body of a PATCH, by skipping its defaults", async () => {
       const body = object({ room: object({ beds: { default: 1 } }) });
       expect(await send("PATCH /", { body, query }, "/", { room: {} })).toEqual({
         room: {},
         limit: 10,
       });
-      expect(messages).toEqual([expect.stringContaining("body schema of PATCH /")]);
     });
   });
 
@@ -123,12 +111,9 @@ describe("a route's schemas", () => {
     });
   });
 
-  it("warn about a default that cannot be applied", async () => {
-    const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-    onTestFinished(() => warn.mockRestore());
+  it("skip a default inside anyOf", async () => {
     const body = { anyOf: [object({ guests: { default: 1 } }), { type: "null" }] };
     expect(await send("POST /", { body }, "/", {})).toEqual({});
-    expect(String(warn.mock.calls[0]?.[0])).toContain("default is ignored");
   });
 
   it("decide whether a write can have an empty parameter, which is otherwise rejected", async () => {

@@ -243,7 +243,8 @@ export type Route<
       /**
        * JSON Schemas (draft 7 or 2020-12) for `params`, `query`, `headers` and `body`. A violation
        * gets 400. A string in the first three is converted to the declared type if it is invalid
-       * as a string. Valid defaults are applied, except to the body of a PATCH.
+       * as a string. Valid defaults are applied, except to the body of a PATCH and inside `anyOf`,
+       * `oneOf` or `not`.
        */
       readonly schemas?: ApiRoute["schemas"];
       readonly handle: RouteHandler<Store, Settings, Extra>;

@@ -3,7 +3,6 @@
  * rejected: conversion applies only to invalid values, and a default only if it is valid.
  */
 import { isDeepStrictEqual } from "node:util";
-import { emitWarning } from "@quorate/runtime/internal";
 import type { Ajv, ErrorObject, Options, ValidateFunction } from "ajv";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { parseRouteName } from "./route-name.ts";
@@ -31,12 +30,7 @@ const LENIENT: Options = {
 };
 const PURPOSES = {
   strict: {},
-  /** Reports the defaults that Ajv cannot apply, such as those inside `anyOf`. */
-  defaults: {
-    ...LENIENT,
-    useDefaults: true,
-    logger: { log() {}, error() {}, warn: (text) => warn(`in a route's schema, ${String(text)}`) },
-  },
+  defaults: { ...LENIENT, useDefaults: true },
   /** For valid values only, because limits such as `maxLength` do not stop this validator. */
   allDefaults: { ...LENIENT, useDefaults: true, allErrors: true },
   conversion: { ...LENIENT, coerceTypes: "array" },
@@ -57,14 +51,9 @@ export function compileSchema(route: string, part: RequestPart, given: object): 
   // A PATCH needs these too, so that other schemas can refer to its `$id`.
   const defaults = compile("defaults");
   const allDefaults = compile("allDefaults");
-  if (part !== "body") return stringsCheck(route, part, compile);
+  if (part !== "body") return stringsCheck(part, compile);
+  // The defaults of a PATCH would overwrite stored fields.
   const isPatch = parseRouteName(route).method === "PATCH";
-  if (isPatch && hasDefault(schema)) {
-    warn(
-      `the defaults in the body schema of ${route} are not applied, because they would overwrite ` +
-        "stored fields; remove them from this schema, and set any that you need in the handler",
-    );
-  }
   return (read) => {
     const value = read();
     if (strict(value)) {
@@ -83,13 +72,15 @@ export function compileSchema(route: string, part: RequestPart, given: object): 
  * `value` starts as it was sent, and takes one failing field at a time from that copy. If this
  * does not make it valid, the whole copy is used, provided that the copy is valid.
  */
-function stringsCheck(route: string, part: RequestPart, compile: Compile): SchemaCheck {
+function stringsCheck(part: RequestPart, compile: Compile): SchemaCheck {
   const strict = compile("strict");
   const allDefaults = compile("allDefaults");
   const conversion = compile("conversion");
   const convertedDefaults = compile("convertedDefaults");
-  let hasWarned = false;
   return (read) => {
+    // The usual request is valid as it was sent, and so are its defaults.
+    const plain = read();
+    if (strict(plain) && allDefaults(plain)) return { value: plain };
     const converted = read() as Fields;
     // Ajv converts "Infinity" to a number, and then skips `maximum`.
     const isConvertible = convertedDefaults(converted) && strict(converted);
@@ -114,15 +105,6 @@ function stringsCheck(route: string, part: RequestPart, compile: Compile): Schem
       if (name !== undefined && Object.hasOwn(converted, name) && value[name] !== converted[name]) {
         value[name] = converted[name];
       } else return isConvertible ? checked(converted) : violation(strict, part);
-    }
-    const isKept = (name: string): boolean => typeof value[name] !== typeof converted[name];
-    const kept = isConvertible && !hasWarned ? Object.keys(value).find(isKept) : undefined;
-    if (kept !== undefined) {
-      hasWarned = true;
-      warn(
-        `${part}.${kept} of ${route} is not converted, because its schema also allows a string; ` +
-          "declare a single type, or restrict the string with a pattern",
-      );
     }
     const copy = (): Fields => ({ ...value });
     return checked(
@@ -201,19 +183,6 @@ function pathSegments(pointer: string): string[] {
   return segments.map((segment) => segment.replaceAll("~1", "/").replaceAll("~0", "~"));
 }
 
-function hasDefault(schema: unknown): boolean {
-  if (typeof schema !== "object" || schema === null) return false;
-  return Object.entries(schema).some(([keyword, child]) =>
-    keyword === "properties"
-      ? Object.values(Object(child)).some(hasDefault)
-      : keyword === "default" || hasDefault(child),
-  );
-}
-
 function violation({ errors }: Validator, part: RequestPart): Checked {
   return { violation: describeSchemaErrors(errors ?? [], part) };
-}
-
-function warn(message: string): void {
-  emitWarning("QUORATE_SCHEMA", message);
 }
