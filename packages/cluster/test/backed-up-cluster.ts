@@ -43,8 +43,6 @@ interface Options {
   readonly hasList?: boolean;
   readonly placement?: unknown;
   readonly isEncrypted?: boolean;
-  /** Whether the gateway has only the routes for single shards. */
-  readonly isOldGateway?: boolean;
 }
 
 /** Shards, a coordination store, settings and a list in this process, behind a gateway. */
@@ -65,7 +63,7 @@ export class BackedUpCluster implements AsyncDisposable {
   }
 
   async #start(options: Options): Promise<void> {
-    const { shards = ["stock", "prices"], hasList = true, placement, isOldGateway } = options;
+    const { shards = ["stock", "prices"], hasList = true, placement } = options;
     const connect = async (): Promise<ExtendedKvClient> => {
       const local = await startLocalKv({ keepRevisions: 100 });
       this.#locals.push(local);
@@ -92,8 +90,7 @@ export class BackedUpCluster implements AsyncDisposable {
       { shards: this.stores, coordination: this.coordination, sections, isEncrypted },
       { placement, derivedPrefixes: ["derived/"], notIncluded: ["the cat"], highestToken },
     );
-    this.#gateway.get("/status", () => ({ shards: shards.map((name) => ({ name })) }));
-    backupRoutes(this.#gateway, this.stores, isOldGateway ? undefined : this.backup);
+    backupRoutes(this.#gateway, this.stores, this.backup);
     this.port = new URL(await this.#gateway.listen({ host: "127.0.0.1", port: 0 })).port;
   }
 

@@ -1,4 +1,5 @@
 import { createKey } from "@quorate/encryption";
+import { Archive, directoryObjects } from "@quorate/kv/archive";
 import { Command } from "commander";
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -306,9 +307,11 @@ describe("`backup create` and `backup restore`", () => {
 
 describe("backups of single shards", () => {
   it("can be restored despite later restore points, list what is missing, and raise fencing tokens", async () => {
-    await using old = await BackedUpCluster.start({ isOldGateway: true });
+    await using old = await BackedUpCluster.start();
     await old.stock.put("fence", "4000");
-    expect(await create(old)).toMatch(/everything but the shards[^]*stock: everything to/);
+    // Releases without restore points wrote one archive for each shard.
+    for (const [store, source] of old.stores)
+      await new Archive({ objects: directoryObjects(directory), store }).create(source);
     const [time] = (await run("list", directory)).match(TIMES)!.toSorted().toReversed();
     await using cluster = await BackedUpCluster.start();
     await create(cluster);
@@ -319,14 +322,7 @@ describe("backups of single shards", () => {
     expect(await copy.stock.getString("fence")).toBe("4000");
   });
 
-  it("`intoShards` restores the shards of a restore point, and names the rest", async () => {
-    await using cluster = await BackedUpCluster.start();
-    await change(cluster, "one");
-    await create(cluster);
-    await using copy = await BackedUpCluster.start();
-    await (await Restore.open(directory)).intoShards(copy.stores);
-    expect(printed).toMatch(/Not restored:\n {2}- coordination, settings, list, /);
-    expect(await copy.all()).toEqual(["{}", "stock: tea = one"]);
+  it("cannot be selected by a time that is not a number", async () => {
     await expect(Restore.open(directory, { atMs: NaN })).rejects.toThrow(/atMs.*NaN/);
   });
 });

@@ -18,7 +18,7 @@ import { isDeepStrictEqual } from "node:util";
  * practice.
  */
 const MAX_ID_ATTEMPTS = 10_000;
-/** Prefix of the locks of transactions, which a store with a node of 0.2.0 does not enforce. */
+/** Prefix of the locks of transactions, which a store enforces only once it has recorded that setting. */
 const LOCKS = "transactions/locks/";
 
 /** The fields of an order that the customer supplies. */

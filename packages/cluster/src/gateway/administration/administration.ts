@@ -231,7 +231,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
         events: this.events,
       });
       changeRoutes(scope, nodes, this.config);
-      if (nodes.stores) backupRoutes(scope, nodes.stores, nodes.backup);
+      if (nodes.stores && nodes.backup) backupRoutes(scope, nodes.stores, nodes.backup);
       this.#addMetrics(scope, durations);
       pageRoutes(scope, states, options.page);
       if (this.#drills) drillRoutes(scope, this.#drills);

@@ -68,14 +68,12 @@ const CONFLICTS = [
 export function backupRoutes(
   gateway: FastifyInstance,
   stores: ReadonlyMap<string, Pick<KvClient, "exportFrom" | "importFrom">>,
-  cluster?: BackupCluster,
+  cluster: BackupCluster,
 ): void {
   void gateway.register(async (scope) => {
     scope.addContentTypeParser(BYTES, (_request, body, done) => done(null, body));
-    storeRoutes(scope, (name) =>
-      name === COORDINATION && cluster ? cluster.store(name) : stores.get(name),
-    );
-    if (cluster) clusterRoutes(scope, cluster);
+    storeRoutes(scope, (name) => (name === COORDINATION ? cluster.store(name) : stores.get(name)));
+    clusterRoutes(scope, cluster);
   });
 }
 

@@ -62,11 +62,7 @@ export function fileRoutes(gateway: FastifyInstance, files: DistributedFileSyste
       if (!(error instanceof DfsError)) throw error;
       return sendProblem(reply, STATUSES[error.code], error.message);
     });
-    scope.get("/files/health", needs("read"), async () => {
-      const health = await files.health();
-      // The `fs health` command of 0.2.0 reads `tooFew`.
-      return { ...health, tooFew: health.underReplicated };
-    });
+    scope.get("/files/health", needs("read"), () => files.health());
     scope.get<OnePath>(
       "/files/list",
       needs("read", PATH),

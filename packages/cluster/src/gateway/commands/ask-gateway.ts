@@ -133,7 +133,7 @@ export async function sendToGateway(
   const { detail } = problem;
   if (status === 400 && detail) throw new ClusterError("invalid-option", detail);
   if (status === 404 && call.namesResource && detail) {
-    throw new ClusterError("invalid-option", detail, { cause: new NotFound(url) });
+    throw new ClusterError("invalid-option", detail);
   }
   if ((status === 401 || status === 403) && detail) {
     throw new ClusterError("invalid-option", gateways.explainDenial(detail));
@@ -142,9 +142,6 @@ export async function sendToGateway(
   if (status === 409 && detail) throw new Conflict(detail, problem as Problem);
   throw notRunning(url, new Error(`the response has status ${status}`));
 }
-
-/** The `cause` of the error for a 404 response to a call with `namesResource`. */
-export class NotFound extends Error {}
 
 /** A 409 response: a store rejected the request, and `problem.code` has the store's error code. */
 export class Conflict extends Error {

@@ -1,5 +1,5 @@
 /** The actions of `backup`. This module is loaded only when one of them runs. */
-import { Archive, type BackupKind, type CreatedBackup } from "@quorate/kv/archive";
+import type { CreatedBackup } from "@quorate/kv/archive";
 import { pause, systemClock } from "@quorate/runtime";
 import { isProgrammingError, messageOf } from "@quorate/runtime/options/internal";
 import {
@@ -9,13 +9,7 @@ import {
 } from "../../nodes/backup/backup-writer.ts";
 import { Catalog } from "../../nodes/backup/catalog.ts";
 import { isoTime, print, printList, printWarning } from "../../nodes/backup/output.ts";
-import {
-  describeRotation,
-  findOtherKey,
-  openPlace,
-  type Place,
-  requireKeys,
-} from "../../nodes/backup/place.ts";
+import { openPlace, type Place } from "../../nodes/backup/place.ts";
 import { pruneBackups, type PruneOptions } from "../../nodes/backup/prune-backups.ts";
 import { Restore } from "../../nodes/backup/restore.ts";
 import { readManifest, unlessBroken } from "../../nodes/backup/restore-point.ts";
@@ -26,7 +20,6 @@ import { inBytes, Progress } from "../../supervisor/progress.ts";
 import { EXIT_INTERRUPTED, stopSignal } from "../../supervisor/stop-signal.ts";
 import type { GatewayOptions } from "./ask-gateway.ts";
 import { GatewayCluster } from "./gateway-cluster.ts";
-import type { GatewayStore } from "./gateway-store.ts";
 import { grouped, show, tableOf } from "./terminal.ts";
 
 export { withClusterErrors } from "../../nodes/backup/output.ts";
@@ -76,9 +69,7 @@ export async function create(
   }
   const kind = full ? "full" : differential ? "differential" : "incremental";
   const cluster = new GatewayCluster(gateway, format);
-  const shards = await cluster.onlyShards();
   const place = await openPlace(location, keys);
-  if (shards) return backUpShards(shards, place, follow ? "follow" : kind);
   if (follow) return untilStopped((signal) => followCluster(cluster, place, plaintext, signal));
   const progress = await Progress.on(process.stderr);
   await using writer = new BackupWriter(cluster, place, {
@@ -172,43 +163,6 @@ function printNews({ stores, sections }: AddedBackup, reportedLags: Map<string, 
     if (lag === undefined || ageMs < REPORTED_LAG_MS || reportedLags.get(name) === lag) continue;
     reportedLags.set(name, lag);
     print(`${name}: restore points have its state of ${Math.round(ageMs / 1_000)} s ago: ${lag}`);
-  }
-}
-
-/** Backs up each shard separately, for a gateway that cannot make restore points. */
-async function backUpShards(
-  shards: ReadonlyMap<string, GatewayStore>,
-  place: Place,
-  kind: BackupKind | "follow",
-): Promise<void> {
-  const catalog = await Catalog.of(place.plain);
-  if (catalog.startMs !== Infinity) {
-    const message = `${place.name} holds restore points, but this gateway cannot add any`;
-    throw new ClusterError("bad-input", `${message}; upgrade it, or choose another place`);
-  }
-  const extended = place.hasKeys && kind !== "full" ? await catalog.newestFullParts() : [];
-  await requireKeys(place, extended);
-  const oldKey = await findOtherKey(place, extended, await place.reloadKeys());
-  const all = [...shards].map(([name, source]) => {
-    return { name, source, archive: new Archive({ objects: place.writing, store: name }) };
-  });
-  printList("Not included", ["everything but the shards: this gateway cannot make restore points"]);
-  if (oldKey !== undefined) printWarning(describeRotation(oldKey));
-  const first = oldKey === undefined ? kind : "full";
-  if (first !== "follow") {
-    for (const { name, source, archive } of all) {
-      print(`${name}: ${describeStore(await archive.create(source, { kind: first }))}`);
-    }
-  }
-  if (kind === "follow") {
-    await untilStopped((signal) =>
-      Promise.all(
-        all.map(({ name, source, archive }) => {
-          const onFailure = (error: unknown): void => print(`${name}: ${messageOf(error)}`);
-          return archive.follow(source, { signal, onFailure });
-        }),
-      ),
-    );
   }
 }
 
@@ -324,10 +278,9 @@ export async function restore(
   check?: CheckBackup,
 ): Promise<void> {
   const cluster = new GatewayCluster(gateway, format, alternative);
-  const shards = await cluster.onlyShards();
   const backup = await Restore.open(location, { atMs: at, keys });
   check?.(backup);
-  await (shards ? backup.intoShards(shards) : backup.into(cluster));
+  await backup.into(cluster);
 }
 
 export async function prune(

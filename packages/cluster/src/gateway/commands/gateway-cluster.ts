@@ -9,7 +9,7 @@ import type {
 import { HEADERS, joinParts } from "../../nodes/backup/wire-format.ts";
 import { ClusterError } from "../../cluster-error.ts";
 import type { FileFormat } from "../../nodes/machines/cluster-file.ts";
-import { askGateway, type GatewayOptions, NotFound, sendToGateway } from "./ask-gateway.ts";
+import { askGateway, type GatewayOptions, sendToGateway } from "./ask-gateway.ts";
 import {
   download,
   GatewayStore,
@@ -17,7 +17,6 @@ import {
   STALL_TIMEOUT_MS,
   TRANSFER_TIMEOUT_MS,
 } from "./gateway-store.ts";
-import type { ShownStatus } from "./status-tables.ts";
 
 /** The timeout exceeds the gateway's own for a cut, and for services to pause. */
 const POST = { method: "POST", timeoutMs: 180_000 };
@@ -33,21 +32,6 @@ export class GatewayCluster implements BackupCluster {
     this.#alternative = alternative;
     this.#gateway = gateway;
     this.#format = format;
-  }
-
-  /** Returns the shards of a gateway that has no routes for restore points, else undefined. */
-  async onlyShards(): Promise<ReadonlyMap<string, GatewayStore> | undefined> {
-    try {
-      await askGateway<ClusterLayout>(this.#gateway, this.#format, "/backup", "shards", {
-        namesResource: true,
-      });
-      return undefined;
-    } catch (error) {
-      const isUnknownRoute = error instanceof ClusterError && error.cause instanceof NotFound;
-      if (!isUnknownRoute) throw error;
-    }
-    const status = await askGateway<ShownStatus>(this.#gateway, this.#format, "/status", "shards");
-    return new Map(status.shards.map(({ name }) => [name, this.store(name)]));
   }
 
   layout(): Promise<ClusterLayout> {

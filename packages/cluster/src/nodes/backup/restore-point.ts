@@ -34,10 +34,7 @@ export interface SavedSection {
   readonly timeMs: number;
 }
 
-/**
- * The newest format, in which a section may have no `position`. Other manifests are still written
- * in format 1, so that earlier releases can read them.
- */
+/** The current format, in which a section may have no `position`. In format 1, each has one. */
 const FORMAT = 2;
 const MAX_MANIFEST_BYTES = 64 * 1_024 * 1_024;
 
@@ -47,8 +44,7 @@ export async function writeManifest(
   name: string,
   point: RestorePoint,
 ): Promise<void> {
-  const hasChanges = Object.values(point.sections).some(({ position }) => position === undefined);
-  const manifest = { format: hasChanges ? FORMAT : 1, sha256: checksumOf(point), point };
+  const manifest = { format: FORMAT, sha256: checksumOf(point), point };
   async function* chunks(): AsyncGenerator<Uint8Array> {
     yield Buffer.from(`${JSON.stringify(manifest)}\n`);
   }

@@ -152,20 +152,6 @@ export class Restore {
     });
   }
 
-  /** Restores only the shards, into stores that were never written to. */
-  intoShards(stores: ReadonlyMap<string, RestoredStore>): Promise<void> {
-    return withClusterErrors(async () => {
-      this.#requireShards([...stores.keys()]);
-      const keys = await this.#checkStores(this.shards);
-      this.#printStart();
-      for (const [name, store] of stores) await this.#restoreStore(name, store, keys.get(name));
-      const { point } = this;
-      const others = point && [COORDINATION, ...Object.keys(point.sections)].join(", ");
-      const skipped = `${others}, which are in the backup; a restore of the whole cluster has them`;
-      printList("Not restored", point ? [skipped, ...point.notIncluded] : ONLY_SHARDS);
-    });
-  }
-
   /**
    * @throws {ClusterError} `bad-input` if the backup has a store that is not among these.
    * @internal
