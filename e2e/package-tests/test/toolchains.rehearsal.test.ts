@@ -215,7 +215,7 @@ describe.each(["esm", "cjs"])(
 
     it.each([
       ["runProgram", "quorate/stream", 'runProgram("file:///program.mjs")'],
-      ["dashboardFiles", "quorate/cluster/gateway/internal", "dashboardFiles()"],
+      ["dashboardFiles", "quorate/cluster/administration", "dashboardFiles()"],
       ["startCluster", "quorate/reference-cluster", 'startCluster({ directory: "data", port: 0 })'],
     ])("names what to keep external when %s needs a file", async (name, entry, call) => {
       const code = `import { ${name} } from "${entry}"; ${report(call)}`;

@@ -2,7 +2,7 @@ import { html, showCluster, whole } from "@quorate/cluster/page";
 import { ordersPanel } from "./orders.js";
 
 /** @typedef {import("../src/live/report.ts").LiveStatus} Live */
-/** @typedef {import("../src/gateway/cache-statistics.ts").CacheStatistics} CacheStatistics */
+/** @typedef {{ hits: number, misses: number }} CacheStatistics */
 /** @typedef {{ live?: Live, merchantCache?: CacheStatistics }} OrderState */
 /** @typedef {import("@quorate/cluster/administration").PageState & OrderState} State */
 
