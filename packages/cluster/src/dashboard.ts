@@ -16,8 +16,6 @@ export interface DashboardOptions {
   readonly module?: string;
   /** URL path of the page. @default "/" */
   readonly path?: string;
-  /** URL prefix of the page's files, ending in a slash. @default "/dashboard/" */
-  readonly filesPath?: string;
   /** The prefix that the server adds to all paths, including those that the page calls. @internal */
   readonly prefix?: string;
 }
@@ -28,6 +26,8 @@ export interface PageFile {
   readonly body: Buffer;
 }
 
+/** URL prefix of the page's files. */
+const FILES_PATH = "/dashboard/";
 /** The built-in page modules. The relative path is the same from `src` and `dist`. */
 const FRAME = new URL("../page/", moduleUrl(import.meta.url));
 /** Three nodes, two of them lit: a quorum. */
@@ -53,7 +53,6 @@ export async function dashboardFiles({
   directory,
   module = "frame/cluster-page.js",
   path = "/",
-  filesPath = "/dashboard/",
   prefix = "",
 }: DashboardOptions = {}): Promise<ReadonlyMap<string, PageFile>> {
   checkPackageFile(
@@ -63,7 +62,7 @@ export async function dashboardFiles({
   const files = new Map<string, PageFile>();
   const add = async (name: string, from: URL | string): Promise<string> => {
     const type = TYPES[extname(name)] ?? "application/octet-stream";
-    const at = posix.join(filesPath, name);
+    const at = posix.join(FILES_PATH, name);
     files.set(at, { headers: headersOf(type), body: await readFile(from) });
     return prefix + at;
   };
@@ -83,8 +82,8 @@ export async function dashboardFiles({
       if (name.endsWith(".css")) styles.push(at);
     }
   }
-  for (const name of FRAME_NAMES) imports[name] = posix.join(prefix, filesPath, "frame/index.js");
-  files.set(path, pageOf(title, prefix, posix.join(prefix, filesPath, module), styles, imports));
+  for (const name of FRAME_NAMES) imports[name] = posix.join(prefix, FILES_PATH, "frame/index.js");
+  files.set(path, pageOf(title, prefix, posix.join(prefix, FILES_PATH, module), styles, imports));
   return files;
 }
 

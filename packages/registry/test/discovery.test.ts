@@ -258,7 +258,7 @@ describe("a watch of a service", () => {
     await bed.until(client.stop());
     await expect(registry.services()).rejects.toMatchObject({ code: "stopped" });
     expect(() => registry.watch("a/b")).toThrow("service must be");
-    expect(() => registry.watch("a", { protection: { share: 2 } })).toThrow("protection.share");
+    expect(() => registry.watch("a", { protection: { maxMs: 0 } })).toThrow("protection.maxMs");
   });
 });
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { ServiceView } from "../src/core/service-view.ts";
 import type { Instance } from "../src/instance.ts";
 
-const PROTECTION = { share: 0.5, minExpired: 2, windowMs: 30_000, maxMs: 600_000 };
+const PROTECTION = { maxMs: 600_000 };
 const HOLD_MS = 1_000;
 
 function instance(id: string): Instance {
@@ -11,7 +11,7 @@ function instance(id: string): Instance {
 }
 
 function viewOf(...ids: readonly string[]): ServiceView {
-  const view = new ServiceView(PROTECTION, HOLD_MS);
+  const view = new ServiceView(PROTECTION);
   view.reset(ids.map(instance), 0);
   return view;
 }
@@ -30,7 +30,7 @@ describe("a watch's view of a service", () => {
     expect(view.nextChangeMs(0)).toBeUndefined();
   });
 
-  it("an expired instance is marked, and removed after `holdMs`", () => {
+  it("an expired instance is marked, and removed after a second", () => {
     const view = viewOf("a", "b", "c");
     view.expire("a", 100);
     expect(listed(view, 100)).toEqual(["(a)", "b", "c"]);
@@ -54,7 +54,7 @@ describe("a watch's view of a service", () => {
     expect(listed(view, 3_000)).toEqual(["(a)", "(b)", "c"]);
   });
 
-  it("expiries that are more than `windowMs` apart do not start protection", () => {
+  it("expiries that are more than 30 s apart do not start protection", () => {
     const view = viewOf("a", "b", "c");
     view.expire("a", 0);
     listed(view, 0);
@@ -97,7 +97,7 @@ describe("a watch's view of a service", () => {
   });
 
   it("without protection, expired instances are removed immediately", () => {
-    const view = new ServiceView(undefined, HOLD_MS);
+    const view = new ServiceView(undefined);
     view.reset(["a", "b", "c"].map(instance), 0);
     for (const id of ["a", "b", "c"]) view.expire(id, 0);
     expect(listed(view, 0)).toEqual([]);
@@ -112,7 +112,7 @@ describe("a watch's view of a service", () => {
     });
     await fc.assert(
       fc.property(fc.array(event, { maxLength: 60 }), (events) => {
-        const view = new ServiceView(PROTECTION, HOLD_MS);
+        const view = new ServiceView(PROTECTION);
         const live = new Set<string>();
         const expired = new Map<string, number>();
         let nowMs = 0;

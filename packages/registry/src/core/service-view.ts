@@ -1,26 +1,17 @@
 import type { Instance } from "../instance.ts";
 
-/** Thresholds for retaining instances when many expire together. */
+/**
+ * Protection starts when more than this fraction of a service's instances, and at least
+ * `MIN_EXPIRED`, have expired within `WINDOW_MS`. It ends when at most this fraction is missing.
+ */
+const SHARE = 0.5;
+const MIN_EXPIRED = 2;
+const WINDOW_MS = 30_000;
+/** An expired instance stays listed this long, so that leases that expire together count as such. */
+const HOLD_MS = 1_000;
+
+/** Options for retaining instances when many expire together. */
 export interface ProtectionOptions {
-  /**
-   * Protection starts when more than this fraction of a service's instances has expired within
-   * `windowMs`, and ends when at most this fraction is missing. From 0 to 1.
-   *
-   * @default 0.5
-   */
-  readonly share?: number;
-  /**
-   * Minimum number of expired instances that starts protection.
-   *
-   * @default 2
-   */
-  readonly minExpired?: number;
-  /**
-   * Period over which expiries are counted, in ms.
-   *
-   * @default 30_000
-   */
-  readonly windowMs?: number;
   /**
    * Maximum duration of protection, in ms. Instances that have not returned by then are removed.
    *
@@ -31,7 +22,7 @@ export interface ProtectionOptions {
 
 /** An instance in a watch's snapshot. */
 export interface DiscoveredInstance extends Instance {
-  /** True if its lease has expired, and it is listed only because of `holdMs` or protection. */
+  /** True if its lease has expired, and it is listed only for another second, or because of protection. */
   readonly isExpired: boolean;
 }
 
@@ -43,22 +34,20 @@ interface Expired {
 /**
  * A watch's view of a service's instances. It has no I/O, and receives the time as an argument.
  *
- * An instance that deregisters is removed immediately. One whose lease expires stays for `holdMs`.
+ * An instance that deregisters is removed immediately. One whose lease expires stays for `HOLD_MS`.
  * If many expire together, they have more likely lost their connection to the store than crashed,
  * so the view retains them and marks them as expired. Netflix Eureka calls this self-preservation.
  */
 export class ServiceView {
   readonly #protection: Required<ProtectionOptions> | undefined;
-  readonly #holdMs: number;
   readonly #live = new Map<string, DiscoveredInstance>();
-  /** Includes instances that are past `holdMs` and not listed, but still count for protection. */
+  /** Includes instances that are past `HOLD_MS` and not listed, but still count for protection. */
   readonly #expired = new Map<string, Expired>();
   #protectedSinceMs: number | undefined;
 
   /** Without `protection`, expired instances are removed immediately. */
-  constructor(protection: Required<ProtectionOptions> | undefined, holdMs: number) {
+  constructor(protection: Required<ProtectionOptions> | undefined) {
     this.#protection = protection;
-    this.#holdMs = protection ? holdMs : 0;
   }
 
   get isProtected(): boolean {
@@ -97,7 +86,7 @@ export class ServiceView {
     this.#updateProtection(nowMs);
     const listed = [...this.#live.values()];
     for (const { instance, atMs } of this.#expired.values()) {
-      if (this.isProtected || atMs + this.#holdMs > nowMs) listed.push(instance);
+      if (this.isProtected || atMs + HOLD_MS > nowMs) listed.push(instance);
     }
     return listed.sort((a, b) => (a.id < b.id ? -1 : 1));
   }
@@ -109,7 +98,7 @@ export class ServiceView {
     }
     let next: number | undefined;
     for (const { atMs } of this.#expired.values()) {
-      const removeAtMs = atMs + this.#holdMs;
+      const removeAtMs = atMs + HOLD_MS;
       if (removeAtMs > nowMs && removeAtMs < (next ?? Infinity)) next = removeAtMs;
     }
     return next;
@@ -117,16 +106,16 @@ export class ServiceView {
 
   #updateProtection(nowMs: number): void {
     if (!this.#protection) return this.#expired.clear();
-    const { share, minExpired, windowMs, maxMs } = this.#protection;
+    const { maxMs } = this.#protection;
     if (!this.isProtected) {
       for (const [id, { atMs }] of this.#expired) {
-        if (atMs + Math.max(windowMs, this.#holdMs) <= nowMs) this.#expired.delete(id);
+        if (atMs + WINDOW_MS <= nowMs) this.#expired.delete(id);
       }
     }
     const missing = this.#expired.size;
-    const exceedsShare = missing > share * (missing + this.#live.size);
+    const exceedsShare = missing > SHARE * (missing + this.#live.size);
     if (this.#protectedSinceMs === undefined) {
-      if (exceedsShare && missing >= minExpired) this.#protectedSinceMs = nowMs;
+      if (exceedsShare && missing >= MIN_EXPIRED) this.#protectedSinceMs = nowMs;
     } else if (!exceedsShare || nowMs >= this.#protectedSinceMs + maxMs) {
       this.#protectedSinceMs = undefined;
       this.#expired.clear();

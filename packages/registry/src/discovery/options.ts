@@ -9,18 +9,12 @@ export interface WatchServiceOptions {
   /** Stops the watch. The iteration then finishes without an error. */
   readonly signal?: AbortSignal;
   /**
-   * Keeps the last known instances when many expire together. `false` disables this and `holdMs`.
+   * Keeps the last known instances when many expire together. With `false`, an instance is
+   * removed as soon as its lease expires.
    *
    * @default enabled
    */
   readonly protection?: ProtectionOptions | false;
-  /**
-   * How long an instance stays in snapshots, marked as expired, after its lease expires, in ms. The
-   * delay lets protection count leases that expire at about the same time.
-   *
-   * @default 1_000
-   */
-  readonly holdMs?: number;
   /**
    * Called when the store is unreachable or holds an invalid record. The watch continues. If this
    * throws, the watch stops and the iteration throws the same value. By default, each outage
@@ -44,17 +38,11 @@ const PROTECTION: Rule = {
   accepts: (value) => typeof value === "boolean" || isPlainRecord(value),
 };
 
-const PROTECTION_FIELDS = is.options<ProtectionOptions>({
-  share: is.number({ min: 0, max: 1 }),
-  minExpired: is.integer({ min: 1 }),
-  windowMs: DURATION,
-  maxMs: DURATION,
-});
+const PROTECTION_FIELDS = is.options<ProtectionOptions>({ maxMs: DURATION });
 
 export const WATCH_RULES: OptionRules<WatchServiceOptions> = {
   signal: is.abortSignal,
   protection: PROTECTION,
-  holdMs: is.number({ min: 0, max: Infinity }),
   onError: is.function,
 };
 
@@ -66,11 +54,5 @@ export function protectionSettings(
 ): Required<ProtectionOptions> | undefined {
   if (protection === false) return undefined;
   if (isPlainRecord(protection)) validate.argument("protection", protection, PROTECTION_FIELDS);
-  const {
-    share = 0.5,
-    minExpired = 2,
-    windowMs = 30_000,
-    maxMs = 600_000,
-  }: ProtectionOptions = protection;
-  return { share, minExpired, windowMs, maxMs };
+  return { maxMs: protection.maxMs ?? 600_000 };
 }

@@ -12,7 +12,6 @@ import { protectionSettings, type WatchServiceOptions } from "./options.ts";
 import { readInstances, type StoredInstances } from "./read-instances.ts";
 import { isSameSnapshot, type RegistryWatch, type ServiceSnapshot } from "./snapshot.ts";
 
-const DEFAULT_HOLD_MS = 1_000;
 /** Interval at which the view is compared with a full read of the service. */
 const RESYNC_INTERVAL_MS = 60_000;
 
@@ -41,12 +40,12 @@ export class ServiceWatch implements RegistryWatch<ServiceSnapshot> {
   #running: Promise<void> | undefined;
 
   constructor(service: string, options: WatchServiceOptions, context: RegistryContext) {
-    const { protection, holdMs = DEFAULT_HOLD_MS, signal } = options;
+    const { protection, signal } = options;
     this.#service = service;
     this.#options = options;
     this.#context = context;
     this.#keyPrefix = `${context.prefix}${service}/`;
-    this.#view = new ServiceView(protectionSettings(protection), holdMs);
+    this.#view = new ServiceView(protectionSettings(protection));
     signal?.addEventListener("abort", this.#abort, { once: true });
     if (signal?.aborted) this.#abort();
   }

@@ -18,7 +18,6 @@ export const PAGE_RULES: OptionRules<PageOptions> = {
   directory: is.either(is.object("a file URL", ["toJSON"]), is.string),
   module: is.string,
   path: is.string,
-  filesPath: is.string,
   state: is.function,
 };
 
