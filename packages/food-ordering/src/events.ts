@@ -139,8 +139,8 @@ export class OrderEvents {
   ): AsyncGenerator<Batch<T>> {
     await this.#createTopics();
     for (const split of this.#stores.keys()) {
-      if (!positions.has(split)) positions.set(split, { offset: 0, revision: 0 });
-      yield { split, records: [], position: positions.get(split) };
+      const position = positions.getOrInsert(split, { offset: 0, revision: 0 });
+      yield { split, records: [], position };
     }
     // All shards share one topic, which is read in order, so the highest offset covers them all.
     const from = Math.max(...[...positions.values()].map(({ offset }) => offset));

@@ -16,7 +16,7 @@ export class SavedFiles {
 
   /** Adds a file, which may not exist yet. */
   add(path: string): void {
-    if (!this.#versions.has(path)) this.#versions.set(path, readVersion(path, undefined));
+    this.#versions.getOrInsertComputed(path, () => readVersion(path, undefined));
   }
 
   /** Returns the changed files at the first poll that finds no further change. */

@@ -129,9 +129,8 @@ export class MetricsSnapshot {
       ([label, text]) => [label, String(text)] as const,
     );
     const key = JSON.stringify([name, pairs.toSorted(([a], [b]) => (a < b ? -1 : 1))]);
-    const series = this.#series.get(key) ?? { labels: Object.fromEntries(pairs), value: 0 };
+    const series = this.#series.getOrInsert(key, { labels: Object.fromEntries(pairs), value: 0 });
     series.value = type === "counter" ? series.value + value : value;
-    this.#series.set(key, series);
     this.#exposition.set(name, type, help, series.labels, series.value);
   }
 }

@@ -68,11 +68,9 @@ export class RepeatGuard {
   }
 
   #returnOf(id: string): Promise<void> {
-    const pending =
-      this.#returns.get(id) ??
-      outsideTraces(() => this.#waitFor(id)).finally(() => this.#returns.delete(id));
-    this.#returns.set(id, pending);
-    return pending;
+    return this.#returns.getOrInsertComputed(id, () =>
+      outsideTraces(() => this.#waitFor(id)).finally(() => this.#returns.delete(id)),
+    );
   }
 
   async #waitFor(id: string): Promise<void> {

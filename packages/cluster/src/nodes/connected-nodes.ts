@@ -100,13 +100,10 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
     const { transport, ids: nodes } = known;
     const { clock, random } = environmentOf(transport);
     const clients = new Map<string, ExtendedKvClient>();
-    this.#connect = (store) => {
-      const client =
-        clients.get(store) ??
-        createKvClient({ nodes, store, timeoutMs }, { transport, clock, random });
-      clients.set(store, client);
-      return client;
-    };
+    this.#connect = (store) =>
+      clients.getOrInsertComputed(store, () =>
+        createKvClient({ nodes, store, timeoutMs }, { transport, clock, random }),
+      );
     this.#initialShards = shards;
     this.#isQueueDeclared = Boolean(options.queue) || laterShards.includes(ADDED_QUEUE);
     this.#shards = new Map(shards.map((name) => [name, this.#connect(name)]));

@@ -63,14 +63,7 @@ export function check(book: Book, { orders, listed }: Holdings): Findings {
 }
 
 function groupedByReference(orders: readonly StoredOrder[]): Map<string, StoredOrder[]> {
-  const groups = new Map<string, StoredOrder[]>();
-  for (const stored of orders) {
-    const { reference = "" } = stored.order;
-    const group = groups.get(reference);
-    if (group) group.push(stored);
-    else groups.set(reference, [stored]);
-  }
-  return groups;
+  return Map.groupBy(orders, ({ order }) => order.reference ?? "");
 }
 
 type Fault = readonly [fault: "lost" | "duplicated" | "rejectedPresent", why: string];

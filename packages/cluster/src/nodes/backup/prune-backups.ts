@@ -71,9 +71,8 @@ export async function pruneBackups(
   // and every retained manifest was read and does not need it.
   const parts = new Map<string, StoredObject[]>();
   for (const part of catalog.sectionParts) {
-    const unneeded = parts.get(part.section) ?? [];
+    const unneeded = parts.getOrInsert(part.section, []);
     if (part.timeMs < fromMs && !needed.parts.has(part.name)) unneeded.push(part);
-    parts.set(part.section, unneeded);
   }
   for (const unneeded of parts.values()) await remove(unneeded);
   for (const store of await catalog.stores()) {
@@ -162,9 +161,7 @@ async function neededBy(
       for (const [store, position] of Object.entries(stores)) {
         // One lookup is linear in the parts, so only the newest restore point gets it.
         if (name === catalog.manifests.at(-1)?.name) await catalog.archive(store).locate(position);
-        const list = positions.get(store) ?? [];
-        list.push(position);
-        positions.set(store, list);
+        positions.getOrInsert(store, []).push(position);
       }
     } catch (cause) {
       if (!isBroken(cause)) throw cause;

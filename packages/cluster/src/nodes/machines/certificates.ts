@@ -1,5 +1,5 @@
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
-import { makeDirectories, replaceFile } from "@quorate/runtime/internal";
+import { ifExists, makeDirectories, replaceFile } from "@quorate/runtime/internal";
 import { systemFileSystem } from "@quorate/runtime";
 import { X509Certificate } from "node:crypto";
 import { appendFile, chmod, readFile, stat } from "node:fs/promises";
@@ -146,7 +146,7 @@ export function watchExpiry(tls: Pick<TlsFiles, "cert">, warn: (message: string)
 /** Adds the private keys to the directory's `.gitignore`, preserving its other lines. */
 async function ignoreKeysInGit(directory: string): Promise<void> {
   const path = join(directory, ".gitignore");
-  const text = (await readFile(path, "utf8").catch(absentAsUndefined)) ?? "";
+  const text = (await ifExists(readFile(path, "utf8"))) ?? "";
   const missing = GIT_IGNORED.filter((pattern) => !text.split(/\r?\n/).includes(pattern));
   if (missing.length === 0) return;
   const separator = text === "" || text.endsWith("\n") ? "" : "\n";
@@ -163,7 +163,7 @@ async function openAuthority(directory: string, cluster: string, now: Date): Pro
   const x509 = await loadX509();
   const path = join(directory, CA);
   const keyPath = join(directory, CA_KEY);
-  const pem = await readFile(path, "utf8").catch(absentAsUndefined);
+  const pem = await ifExists(readFile(path, "utf8"));
   if (pem !== undefined) {
     const encoded = x509.PemConverter.decodeFirst(await readFile(keyPath, "utf8"));
     const key = await crypto.subtle.importKey("pkcs8", encoded, ALGORITHM, false, ["sign"]);
@@ -229,7 +229,7 @@ async function isCurrent(
   names: readonly string[],
   now: Date,
 ): Promise<boolean> {
-  const readIfPresent = (file: string) => readFile(join(directory, file)).catch(absentAsUndefined);
+  const readIfPresent = (file: string) => ifExists(readFile(join(directory, file)));
   const [ownCa, cert, key] = await Promise.all([
     readIfPresent(CA),
     readIfPresent(CERTIFICATE),
@@ -284,8 +284,4 @@ async function read(path: string): Promise<Buffer> {
     const message = `${(cause as Error).message}: run the certs command and copy this machine's files there`;
     throw new ClusterError("invalid-option", message, { cause });
   }
-}
-
-function absentAsUndefined(error: NodeJS.ErrnoException): undefined {
-  if (error.code !== "ENOENT") throw error;
 }

@@ -387,10 +387,9 @@ export class RemoteNodes {
   }
 
   #processOf(id: string): RemoteProcess {
-    const known = this.#processes.get(id);
-    if (known) return known;
-    const process = new RemoteProcess(id, this.#transport, this.#clock);
-    this.#processes.set(id, process);
-    return process;
+    return this.#processes.getOrInsertComputed(
+      id,
+      () => new RemoteProcess(id, this.#transport, this.#clock),
+    );
   }
 }
