@@ -54,5 +54,6 @@ export function protectionSettings(
 ): Required<ProtectionOptions> | undefined {
   if (protection === false) return undefined;
   if (isPlainRecord(protection)) validate.argument("protection", protection, PROTECTION_FIELDS);
-  return { maxMs: protection.maxMs ?? 600_000 };
+  const { maxMs = 600_000 }: ProtectionOptions = protection;
+  return { maxMs };
 }
