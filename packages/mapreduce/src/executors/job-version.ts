@@ -43,11 +43,21 @@ export async function loadRelease<T>(
     if (url === module) break;
     try {
       return await load(url);
-    } catch {
-      // The last attempt reports the error, with the path that the user gave.
+    } catch (error) {
+      if (url === realUrl(module) && wouldRunAgain(url, error)) throw error;
+      // Otherwise the last attempt reports the error, with the path that the user gave.
     }
   }
   return load(module);
+}
+
+/**
+ * Whether loading a failed module through a link could only repeat its side effects. Node.js caches
+ * the failure, but jiti does not. A missing import is the one error that another path can fix.
+ */
+function wouldRunAgain(url: string, error: unknown): boolean {
+  const { code } = Object((error as Error).cause) as NodeJS.ErrnoException;
+  return /\.[cm]?ts($|[?#])/.test(url) && !String(code).endsWith("MODULE_NOT_FOUND");
 }
 
 /**

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { currentVersion } from "../../src/executors/job-version.ts";
+import { currentVersion, loadRelease } from "../../src/executors/job-version.ts";
 
 /** Returns the URL of a directory with a release, and the link `current` to it. */
 function deploy(): string {
@@ -37,3 +37,16 @@ it.each(["my-jobs/bill", "data:text/javascript,", "file:///missing.js"])(
   "%s has no version, because it is not a file",
   (module) => expect(currentVersion(module)).toBeUndefined(),
 );
+
+it.each([
+  ["throws is not run again", undefined, ["release"]],
+  ["misses an import is retried", "MODULE_NOT_FOUND", ["release", "current"]],
+])("a TypeScript module that %s through its link", async (_, code, directories) => {
+  const root = deploy();
+  writeFileSync(new URL(`${root}/release/job.ts`), "");
+  const load = vi.fn().mockRejectedValue(new Error("cannot load", { cause: { code } }));
+  await expect(loadRelease(`${root}/current/job.ts`, undefined, load)).rejects.toThrow(
+    "cannot load",
+  );
+  expect(load.mock.calls).toEqual(directories.map((name) => [`${root}/${name}/job.ts`]));
+});
