@@ -39,6 +39,11 @@ export async function prepareJoin(attempt: JoinAttempt, algorithm: string): Prom
   );
   link.contacts.follow(cluster);
   await requestChange(link, { action: "prepare-join", address, cluster, ...limits });
+  // Any leader accepts a request without a cluster ID, also that of a cluster which wiped nodes
+  // have created since. Its voters are not those of `cluster`.
+  if (cluster.clusterId === undefined && (await findCluster(attempt)).clusterId !== undefined) {
+    return prepareJoin(attempt, algorithm);
+  }
   const joined = { voters: cluster.voters.filter((voter) => voter !== address), voting };
   return { address, algorithm, initialVoters: cluster.initialVoters, joined, state: "joining" };
 }
