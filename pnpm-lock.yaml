@@ -77,12 +77,6 @@ importers:
       fastify:
         specifier: ^5.12.10
         version: 5.12.10
-      fzstd:
-        specifier: ^0.1.1
-        version: 0.1.1
-      hdr-histogram-js:
-        specifier: ^3.0.1
-        version: 3.0.1
       hyparquet:
         specifier: 1.35.6
         version: 1.35.6
@@ -113,9 +107,6 @@ importers:
       pg:
         specifier: '*'
         version: 8.23.1
-      picocolors:
-        specifier: ^1.1.1
-        version: 1.1.1
       pino:
         specifier: ^10.4.0
         version: 10.4.0
@@ -722,18 +713,12 @@ importers:
       fastify:
         specifier: ^5.12.10
         version: 5.12.10
-      hdr-histogram-js:
-        specifier: ^3.0.1
-        version: 3.0.1
       lit-html:
         specifier: ^3.3.3
         version: 3.3.3
       log-update:
         specifier: ^8.0.0
         version: 8.0.0
-      picocolors:
-        specifier: ^1.1.1
-        version: 1.1.1
       pino:
         specifier: ^10.4.0
         version: 10.4.0
@@ -1029,12 +1014,12 @@ importers:
       '@quorate/transactions':
         specifier: workspace:^
         version: link:../transactions
+      ajv:
+        specifier: ^8.21.0
+        version: 8.21.0
       fastify:
         specifier: ^5.12.10
         version: 5.12.10
-      picocolors:
-        specifier: ^1.1.1
-        version: 1.1.1
       undici:
         specifier: ^8.14.1
         version: 8.14.1
@@ -1331,9 +1316,6 @@ importers:
       minimatch:
         specifier: ^11.0.37
         version: 11.0.37
-      picocolors:
-        specifier: ^1.1.1
-        version: 1.1.1
     devDependencies:
       '@aws-sdk/client-s3':
         specifier: ^3.1203.0
@@ -1413,9 +1395,6 @@ importers:
       commander:
         specifier: ^15.1.0
         version: 15.1.0
-      fzstd:
-        specifier: ^0.1.1
-        version: 0.1.1
       snappyjs:
         specifier: ^0.7.0
         version: 0.7.0
@@ -1585,9 +1564,6 @@ importers:
       '@quorate/runtime':
         specifier: workspace:*
         version: link:../runtime
-      fzstd:
-        specifier: ^0.1.1
-        version: 0.1.1
       hyparquet:
         specifier: 1.35.6
         version: 1.35.6
@@ -2034,9 +2010,6 @@ importers:
       cli-table3:
         specifier: ^0.6.5
         version: 0.6.5
-      picocolors:
-        specifier: ^1.1.1
-        version: 1.1.1
 
   tools/command-line: {}
 
@@ -2356,9 +2329,6 @@ packages:
 
   '@ark/util@0.56.9':
     resolution: {integrity: sha512-/yA1me+AMmI75VaQ5owz1A1owopAJ0ZZFXy9SI1Q69kErJfxuglQBYjGeOTFyygJjZ9Rf4UjCtD5XTuEiNiGHw==}
-
-  '@assemblyscript/loader@0.19.23':
-    resolution: {integrity: sha512-ulkCYfFbYj01ie1MDOyxv2F6SpRN1TOj7fQxbP07D6HmeR+gr2JLSmINKjga2emB+b1L2KGrFKBTc+e00p54nw==}
 
   '@aws-sdk/checksums@3.1003.4':
     resolution: {integrity: sha512-8KJJ3FKqOOENaWklLe1FL3utviOVGaDll4xjaftbK+4Jdb+QfSIqj6XYfQMof+rNgviGOQHWyTLDpVd9P7uwig==}
@@ -6526,10 +6496,6 @@ packages:
   hast-util-whitespace@3.0.0:
     resolution: {integrity: sha512-88JUN06ipLwsnv+dVn+OIYOvAuvBMy/Qoi6O7mQHxdPXpjy+Cd6xRkWwux7DKO+4sYILtLBRIKgsdpS2gQc7qw==}
 
-  hdr-histogram-js@3.0.1:
-    resolution: {integrity: sha512-l3GSdZL1Jr1C0kyb461tUjEdrRPZr8Qry7jByltf5JGrA0xvqOSrxRBfcrJqqV/AMEtqqhHhC6w8HW0gn76tRQ==}
-    engines: {node: '>=14'}
-
   highlight.js@10.7.3:
     resolution: {integrity: sha512-tzcUFauisWKNHaRkN4Wjl/ZA07gENAjFl3J/c480dprkGTg5EQstgaNFqBfUqCq54kZRIEcreTsAgF/m2quD7A==}
 
@@ -7299,9 +7265,6 @@ packages:
 
   package-manager-detector@1.9.0:
     resolution: {integrity: sha512-zAMfbta9nPA8AKkA4WdmNAT8R8s6Dk0/xwPsqNnRidMFcLo1YkLuPDTgs2f64XdzS8vbLNnoJ+uUIkgbz7oRHA==}
-
-  pako@1.0.11:
-    resolution: {integrity: sha512-4hLB8Py4zZce5s4yd9XzopqwVv/yGNhV1Bl8NTmCq1763HeK2+EwVTv+leGeL13Dnh2wfbqowVPXCIO0z4taYw==}
 
   papaparse@5.7.2:
     resolution: {integrity: sha512-yRPSoKeuvndaxIyK7YYBQ0ZA9OvF7DkDIH4PYB5Ro7lUi3nB8hQhqELHlJ1DwyrTa25jORyhyiG0OsN1RbBdhA==}
@@ -8696,8 +8659,6 @@ snapshots:
       '@ark/util': 0.56.9
 
   '@ark/util@0.56.9': {}
-
-  '@assemblyscript/loader@0.19.23': {}
 
   '@aws-sdk/checksums@3.1003.4':
     dependencies:
@@ -12672,12 +12633,6 @@ snapshots:
     dependencies:
       '@types/hast': 3.0.5
 
-  hdr-histogram-js@3.0.1:
-    dependencies:
-      '@assemblyscript/loader': 0.19.23
-      base64-js: 1.5.1
-      pako: 1.0.11
-
   highlight.js@10.7.3: {}
 
   hono@5.0.9: {}
@@ -13504,8 +13459,6 @@ snapshots:
   package-manager-detector@1.8.0: {}
 
   package-manager-detector@1.9.0: {}
-
-  pako@1.0.11: {}
 
   papaparse@5.7.2: {}
 

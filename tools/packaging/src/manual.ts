@@ -26,6 +26,7 @@ const IN_EVERY_PACKAGE = [
   "troubleshooting",
   "upgrading",
   "upgrading-early-builds",
+  "upgrading-from-0-2",
 ];
 /** The site's home page, and the pages about working on the repository. */
 const NEVER_SHIPPED = /^docs\/(index|chaos|ci-and-releases|comparing-builds|simulator)\.md$/;
