@@ -286,6 +286,7 @@ describe("the simulated disk's slow operations and directories", () => {
     const { world, node } = await withDisk({ atPowerLoss: "vanish" });
     node.crash();
     const disk = await node.start();
+    await world.settled(disk.makeDirectory("/d"));
     await world.settled(disk.makeDirectory("/tmp"));
     await world.settled(disk.open("/tmp/new", { create: "new" }));
     await world.settled(disk.rename("/tmp/new", "/d/new"));
