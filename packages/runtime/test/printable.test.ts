@@ -9,9 +9,9 @@ it("printable escapes control characters, separators and bidi controls, but no o
   expect(printable("Zürich\t東京 👩‍🍳")).toBe("Zürich\t東京 👩‍🍳");
 });
 
-it("printable leaves JSON valid, with the same value", () => {
+it("printable leaves JSON valid, with the same value", async () => {
   const unit = fc.nat(0x20ff).map((code) => String.fromCharCode(code));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit }), (text) => {
       expect(JSON.parse(printable(JSON.stringify(text)))).toBe(text);
     }),

@@ -7,7 +7,6 @@ import {
   printLine,
   printLines,
   printRows,
-  write,
 } from "@quorate/runtime/command-line/internal";
 import {
   createFile,
