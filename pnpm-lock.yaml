@@ -1814,6 +1814,9 @@ importers:
       '@quorate/simulation':
         specifier: workspace:^
         version: link:../simulation
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
       '@types/pg':
         specifier: ^8.23.1
         version: 8.23.1

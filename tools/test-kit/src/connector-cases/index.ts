@@ -1,0 +1,2 @@
+export { sinkCases } from "./sink-cases.ts";
+export { sourceCases } from "./source-cases.ts";
