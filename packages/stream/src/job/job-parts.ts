@@ -259,7 +259,6 @@ export class JobParts {
     const flow = this.#wiring.flows[at] as Flow;
     const backpressure = this.#wiring.backpressureOn(at);
     const state = this.#state;
-    let upstream: readonly SourceInput<unknown>[] | undefined;
     const context: OperatorContext = {
       ...this.#checkpointContextOf(id),
       isNamed: id !== `${this.#graph[at]?.kind}-${at}`,
@@ -277,13 +276,8 @@ export class JobParts {
         counter.onBarrier();
         this.#hooks.keepPieces(id, made, rows);
       },
-      countLate: (timestampMs, watermarkMs, tag) => {
-        const isDelivered = tag !== undefined && context.isRead(tag);
-        counter.countLate(watermarkMs, isDelivered);
-        if (isDelivered) return;
-        for (const source of (upstream ??= this.#sourcesOf(at)))
-          source.noteDropped(timestampMs, watermarkMs);
-      },
+      countLate: (watermarkMs, tag) =>
+        counter.countLate(watermarkMs, tag !== undefined && context.isRead(tag)),
       isRead: ({ name }) => outputs.isRead(name),
       observe: (measure) => void (counter.look = measure),
       stop: (resume) => {
@@ -302,14 +296,6 @@ export class JobParts {
       sideOutput: ({ name }) => outputs.side(name),
     };
     return context;
-  }
-
-  /** Returns the sources whose records can reach a node. */
-  #sourcesOf(at: number): readonly SourceInput<unknown>[] {
-    const nodes = new Set([this.#graph[at] as GraphNode]);
-    for (const { inputs } of nodes)
-      for (const { from } of inputs) nodes.add(this.#graph[from] as GraphNode);
-    return [...nodes].flatMap(({ id }) => this.sources.get(id) ?? []);
   }
 
   #checkpointContextOf(id: string): GateContext {

@@ -7,7 +7,6 @@ import type { CheckpointStore } from "../checkpoint/checkpoint-store.ts";
 import { bytesById } from "../checkpoint/layer-bytes.ts";
 import { layerOfSubtasks } from "../checkpoint/merge-layers.ts";
 import type { StoredLayer } from "../core/state/layer.ts";
-import { checkLags } from "../core/sources/lagging-splits.ts";
 import { StreamError } from "../base/stream-error.ts";
 import { type DroppedByOperator, type DropReport, dropReport } from "../job/dropped-records.ts";
 import type { CheckpointMetrics, StateBytes } from "./metrics.ts";
@@ -212,7 +211,6 @@ export class Checkpointing {
   async #complete(pending: Pending): Promise<void> {
     const { id, request, startedAtMs, timeout } = pending;
     const parts = pending.parts as CheckpointPart[];
-    checkLags(parts.flatMap(({ lags }) => lags));
     this.#unstored.push(layerOfSubtasks(parts.map(({ layer }) => layer)));
     this.#unstoredTransactions = concatTransactions(
       this.#unstoredTransactions,

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "@quorate/runtime";
 import type { CheckpointLayer } from "../core/state/layer.ts";
-import type { Lag } from "../core/sources/lagging-splits.ts";
 import type { Graph } from "../graph/graph.ts";
 import { Job, type JobOptions } from "../job/job.ts";
 import type { DroppedByOperator } from "../job/dropped-records.ts";
@@ -19,7 +18,6 @@ export interface CheckpointPart {
   readonly transactions: ReadonlyMap<string, unknown>;
   /** The records that the subtask dropped between its start and the barrier. */
   readonly dropped: DroppedByOperator;
-  readonly lags: readonly Lag[];
 }
 
 /** Time that a barrier waits for records before the checkpoint stores them unprocessed. */
@@ -291,8 +289,7 @@ export class Subtask {
       const transaction = writing.prepared(id);
       if (transaction !== undefined) transactions.set(writing.id, transaction);
     }
-    const lags = [...this.job.sources.values()].map(({ lag }) => lag);
-    return { id, layer, transactions, dropped: this.job.dropped(), lags };
+    return { id, layer, transactions, dropped: this.job.dropped() };
   }
 
   /**

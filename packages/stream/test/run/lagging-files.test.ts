@@ -33,11 +33,6 @@ async function logs({ subtasks = 1, isAsync = false }, options?: WatermarkOption
   return { run, rotate: (name: string) => fileSystem.rename(`/in/${name}`, `/in/${name}.1`) };
 }
 
-const refusal = {
-  code: "invalid-record",
-  message: expect.stringMatching(/earlier run.*\.log.*a source for each log.*idleAfterMs/),
-};
-
 describe.each([
   ["in one thread", {}],
   ["in three threads", { subtasks: 3 }],
@@ -49,18 +44,20 @@ describe.each([
     ["had nothing new", {}, "b.log"],
     ["had grown", { "b.log": [5] }, "b.log"],
     ["did not exist", {}, "c.log"],
-  ])("fails with a record for a closed window if it %s", async (_, grown, name) => {
+  ])("drops a record for a closed window, and continues, if it %s", async (_, grown, name) => {
     const { run } = await directory();
     await run({ "a.log": [1], "b.log": [1] });
     await run({ "a.log": [11], ...grown });
-    await expect(run({ [name]: [9, 11] })).rejects.toMatchObject(refusal);
+    expect(await run({ [name]: [9, 11] })).toEqual([]);
+    expect(await run({ "a.log": [21] })).toEqual([2]);
   });
 
-  it("fails with such a record after its rotation", async () => {
+  it("drops such a record after its rotation", async () => {
     const { run, rotate } = await directory();
     await run({ "a.log": [1, 11], "b.log": [2] });
     await rotate("b.log");
-    await expect(run({ "b.log.1": [9], "b.log": [12] })).rejects.toMatchObject(refusal);
+    expect(await run({ "b.log.1": [9], "b.log": [12] })).toEqual([]);
+    expect(await run({ "a.log": [21] })).toEqual([2]);
   });
 
   it("continues a window that is still open", async () => {

@@ -310,11 +310,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     }
     const queued = found.map((file) => this.#update(file));
     for (const file of queued.toSorted((a, b) => this.#compare(a, b))) this.#queue.add(file);
-    const isContinued = this.#watermarks !== undefined && !this.#settings.follow;
-    for (const [at, file] of queued.entries()) {
-      const continuesSplit = found[at]?.renamedFrom ?? file.name;
-      yield { ...(await this.#announce(file)), ...(isContinued && { continuesSplit }) };
-    }
+    for (const file of queued) yield await this.#announce(file);
     // Splits end only after the announcements, because ending one can advance the watermark.
     for (const { name, position } of moved) {
       if (this.#files.has(name)) continue;

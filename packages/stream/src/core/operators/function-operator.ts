@@ -117,7 +117,7 @@ export abstract class FunctionOperator<K extends Key, Out> extends KeyedCore<K, 
         validate.argument("the tag of sideOutput", tag, OUTPUT_TAG);
         context.sideOutput(tag).record(detached(value), this.timestampMs);
       },
-      countLate: () => context.countLate(this.timestampMs, this.watermarkMs),
+      countLate: () => context.countLate(this.watermarkMs),
     };
   }
 

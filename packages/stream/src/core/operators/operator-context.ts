@@ -79,7 +79,7 @@ export interface OperatorContext {
     rows?: Pick<PagedRows<never>, "kept">,
   ): void;
   /** Counts a late record. It also counts as dropped, unless `tag` has a reader. */
-  countLate(timestampMs: number, watermarkMs: number, tag?: OutputTag<unknown>): void;
+  countLate(watermarkMs: number, tag?: OutputTag<unknown>): void;
   /** Whether any node reads this side output. */
   isRead(tag: OutputTag<unknown>): boolean;
   /** Registers an operator that emits records asynchronously. Call it once, at the start. */

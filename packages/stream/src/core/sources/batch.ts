@@ -29,13 +29,6 @@ export interface Batch<T> {
    */
   readonly isUnsorted?: boolean;
   /**
-   * Set for a split that can have more records after an earlier run has ended it: its name in that
-   * run. The run then fails if the split's records are late only because of that end.
-   *
-   * @internal
-   */
-  readonly continuesSplit?: string;
-  /**
    * Marks the last batch of the split, which then no longer holds the watermark back.
    *
    * @default false

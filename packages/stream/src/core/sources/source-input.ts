@@ -16,7 +16,6 @@ import {
 import { TableLoad, type TableLoadOptions } from "./table-load.ts";
 import type { Horizon } from "./horizon.ts";
 import { Idleness } from "./idleness.ts";
-import type { Lag } from "./lagging-splits.ts";
 import { hasEventTime, type WatermarkStrategy } from "../time/watermarks.ts";
 
 /**
@@ -59,7 +58,6 @@ export class SourceInput<T> {
   pausedMs = 0;
   /** The watermark as it was at least `LEAD_RECORDS` records ago. */
   earlierWatermarkMs: number = -Infinity;
-  readonly lag: Lag;
   /** The next value of `earlierWatermarkMs`, and the number of records when it was taken. */
   #sample = { watermarkMs: -Infinity, records: 0 };
   readonly #horizon: Horizon;
@@ -105,8 +103,6 @@ export class SourceInput<T> {
     this.#onDropped = onDropped;
     const states = (restored.at(-1)?.own ?? []).map((own) => codec.decode(own) as SourceState);
     this.#splits = new SourceSplits(states, subtask, processingTime.nowMs, context.horizonMs);
-    const { watermarkMs } = this.#splits;
-    this.lag = { source: context.id, watermarkMs, oldest: undefined, droppedMs: -Infinity };
     this.#table = table && new TableLoad(table);
     const idleAfterMs = table?.loadedAfterMs ?? strategy.idleAfterMs;
     this.#idleness = new Idleness(this.#splits, idleAfterMs, processingTime.nowMs);
@@ -212,8 +208,6 @@ export class SourceInput<T> {
       split.isIdle = false;
     }
     split.hasMore = hasMore;
-    if (batch.continuesSplit !== undefined)
-      split.continuedFromMs ??= this.#splits.restored(batch.continuesSplit).watermarkMs;
     if (isActive || (!split.isKnown && !isLast)) this.#wake();
     if (batch.isUnsorted) split.deferred ??= { watermarkMs: split.watermarkMs };
     else if (split.deferred) {
@@ -222,21 +216,6 @@ export class SourceInput<T> {
       this.#advance();
     }
     this.resume();
-  }
-
-  /** Call it when an operator downstream drops a record as late, with that operator's watermark. */
-  noteDropped(timestampMs: number, watermarkMs: number): void {
-    const { lag } = this;
-    if (watermarkMs <= lag.watermarkMs) lag.droppedMs = Math.max(lag.droppedMs, timestampMs);
-  }
-
-  /** Call it for a record that is behind the watermark of the earlier run. */
-  #noteBehind(timestampMs: number): void {
-    const split = this.#split;
-    if (split?.continuedFromMs === undefined || this.hasIdleTimeout) return;
-    const isInOrder = timestampMs > Math.max(split.continuedFromMs, split.watermarkMs);
-    if (isInOrder && timestampMs < (this.lag.oldest?.timestampMs ?? Infinity))
-      this.lag.oldest = { split: split.name, timestampMs };
   }
 
   /** See `SourceContext.watermarkBefore`. */
@@ -390,7 +369,6 @@ export class SourceInput<T> {
     const { flow } = this.#context;
     const next = this.#next;
     const { limitMs } = this.#horizon;
-    const resumedAtMs = this.lag.watermarkMs;
     let splitMs = split.watermarkMs;
     let { watermarkMs } = this.#splits;
     for (let at = this.#at; at < end; at++) {
@@ -408,7 +386,6 @@ export class SourceInput<T> {
         this.#onError(error, value, 0);
         continue;
       }
-      if (timestampMs <= resumedAtMs) this.#noteBehind(timestampMs);
       next.record(value, timestampMs);
       if (aheadMs <= splitMs) continue;
       if (aheadMs > limitMs) {

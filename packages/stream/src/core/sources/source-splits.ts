@@ -7,8 +7,6 @@ export interface Split {
   watermarkMs: number;
   /** The watermark that applies after the current run of unsorted batches. It is not stored. */
   deferred: { watermarkMs: number } | undefined;
-  /** The watermark that the split had in the earlier run. See `Batch.continuesSplit`. */
-  continuedFromMs: number | undefined;
   /** Processing time of the last record. */
   lastRecordAtMs: number;
   /** Start of the idle timeout. It is moved forward by any time in which reading was blocked. */
@@ -107,7 +105,6 @@ export class SourceSplits {
       position,
       watermarkMs,
       deferred: undefined,
-      continuedFromMs: undefined,
       lastRecordAtMs: nowMs,
       activeAtMs: nowMs,
       isIdle: false,

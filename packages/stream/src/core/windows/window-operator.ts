@@ -254,7 +254,7 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
 
   #late(value: In, timestampMs: number): void {
     const { lateTag } = this.#spec;
-    this.context.countLate(timestampMs, this.watermarkMs, lateTag);
+    this.context.countLate(this.watermarkMs, lateTag);
     if (lateTag) this.context.sideOutput(lateTag).record(value, timestampMs);
   }
 
