@@ -16,6 +16,16 @@ export interface TaskReport {
   readonly absentColumns?: readonly string[];
   /** The job's error, unless another task of the same function has output. @internal */
   readonly mistake?: string;
+  /** The last lines that had no line end, of at most 1,000 files. @internal */
+  readonly openLines?: readonly OpenLine[];
+}
+
+/** The end of a file that was read without a line end. */
+export interface OpenLine {
+  readonly file: string;
+  readonly bytes: number;
+  /** See `FileVersion.checksum`. */
+  readonly checksum: number;
 }
 
 /** A skipped record, as written to `_bad-records.jsonl`. */

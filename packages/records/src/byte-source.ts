@@ -67,6 +67,18 @@ export async function* chunksOf(
   }
 }
 
+/** Reads the given number of bytes, or fewer at the end of the source. */
+export async function readUpTo(source: ByteSource, bytes: number): Promise<Buffer> {
+  const into = Buffer.allocUnsafe(bytes);
+  let length = 0;
+  while (length < bytes) {
+    const count = await source.read(into.subarray(length));
+    if (count === 0) break;
+    length += count;
+  }
+  return into.subarray(0, length);
+}
+
 const SKIP_BUFFER_BYTES = 64 * 1_024;
 
 /** Discards the given number of bytes. Returns how many were missing at the end of the source. */

@@ -5,7 +5,7 @@ import type { CsvHead, CsvOptions } from "./csv-head.ts";
 import { type Fields, type FieldSpec, parseFields, type RowOf } from "./fields.ts";
 import { type JsonOptions, type LargeIntegers, parseJson } from "./json/parse-json.ts";
 import { type NumberFormat, numberReaderOf } from "./number.ts";
-import { RecordsError } from "./records-error.ts";
+import { isInputError, RecordsError } from "./records-error.ts";
 
 interface Column extends FieldSpec {
   readonly index: number;
@@ -61,7 +61,8 @@ export class CsvRows<F extends Fields = Record<string, "text">> {
       if (type === "boolean") return parseBoolean(text);
       return text;
     } catch (error) {
-      throw new RecordsError("invalid-record", `column ${name}: ${messageOf(error)}`);
+      const code = isInputError(error) ? "invalid-input" : "invalid-record";
+      throw new RecordsError(code, `column ${name}: ${messageOf(error)}`);
     }
   }
 }

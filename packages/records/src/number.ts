@@ -73,7 +73,7 @@ export function numberReaderOf(
       if (thousands === "'") plain = plain.replaceAll("\u2019", "'");
       if ((groups as RegExp).test(plain)) plain = plain.replaceAll(thousands, "");
     } else if (SPACE_GROUPS.test(plain)) plain = plain.replace(SPACES, "");
-    if (isUnknown && ONE_GROUP.test(plain)) throw ambiguous(text);
+    if (isUnknown && ONE_GROUP.test(plain)) throw ambiguous(text, "a file with semicolons");
     const isComma = isUnknown ? hasDecimalComma(plain) : decimal === ",";
     if (!thousands && (isComma ? POINT_GROUPS : COMMA_GROUPS).test(plain)) {
       plain = plain.replaceAll(isComma ? "." : ",", "");
@@ -81,6 +81,8 @@ export function numberReaderOf(
     // With a decimal comma, any remaining point makes the number invalid.
     if (isComma) plain = plain.includes(".") ? "" : plain.replace(",", ".");
     if (PLAIN.test(plain)) return exact(Number(plain), plain, text);
+    if (delimiter && !format.decimal && !thousands && ONE_GROUP.test(plain))
+      throw ambiguous(text, "this file");
     const narrow = text.replace(FULL_WIDTH, (character) => character.normalize("NFKC"));
     if (narrow === text) throw notNumber(text, thousands);
     return read(narrow);
@@ -92,11 +94,12 @@ function hasDecimalComma(plain: string): boolean {
   return plain.includes(",") ? !COMMA_GROUPS.test(plain) : POINT_GROUPS.test(plain);
 }
 
-function ambiguous(text: string): RecordsError {
+/** The doubt concerns the whole file, so this is no error of one record, which could be skipped. */
+function ambiguous(text: string, file: string): RecordsError {
   const message =
-    `${text.trim()} could be a fraction or thousands in a file with semicolons; ` +
+    `${text.trim()} could be a fraction or thousands in ${file}; ` +
     'set decimal: "." and thousands: ",", or decimal: "," and thousands: "."';
-  return new RecordsError("invalid-record", message);
+  return new RecordsError("invalid-input", message);
 }
 
 /** Rejects integers beyond 2^53, which would be rounded, and numbers that overflow. */

@@ -69,3 +69,8 @@ function escapeControls(text: string): string {
 export const validate: Validator = new Validator(
   (message) => new RecordsError("invalid-option", message),
 );
+
+/** Whether an error concerns the whole input, so that skipping a record would not resolve it. */
+export function isInputError(error: unknown): error is RecordsError {
+  return error instanceof RecordsError && error.code === "invalid-input";
+}

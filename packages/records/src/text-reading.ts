@@ -11,7 +11,7 @@ import {
 import { type Arrival, IncompleteHead } from "./lookahead.ts";
 import { HEAD_BYTES, openArrivingText } from "./open-text.ts";
 import { lineOf, type RecordBatch, RecordCutter } from "./record-cutter.ts";
-import { type RecordLocation, RecordsError, validate } from "./records-error.ts";
+import { isInputError, type RecordLocation, RecordsError, validate } from "./records-error.ts";
 
 export interface TextReadingOptions<T> {
   readonly format: RecordFormat<T>;
@@ -240,6 +240,7 @@ export class TextReading<T> {
         const raw = Buffer.from(batch.bytes.subarray(start, batch.ends[index])).toString();
         const reason = `${messageOf(cause)}: ${raw.slice(0, SHOWN_CHARACTERS)}`;
         const place = placeAt(batch.offset + start, line);
+        if (isInputError(cause)) throw new RecordsError("invalid-input", reason, { cause, place });
         const error = new RecordsError("invalid-record", reason, { cause, place });
         if (!onInvalid) throw error;
         onInvalid(error, raw);

@@ -4,7 +4,7 @@ import { messageOf } from "@quorate/runtime/options/internal";
 import { type ByteSource, chunksOf, chunkSource } from "./byte-source.ts";
 import type { Lookahead } from "./lookahead.ts";
 import { RecordsError } from "./records-error.ts";
-import { ZstdFrames } from "./zstd-frames.ts";
+import { startsWithFrame, ZstdFrames } from "./zstd-frames.ts";
 
 /** A supported compression format. */
 export type Compression = "none" | "gzip" | "zstd";
@@ -12,8 +12,7 @@ export type Compression = "none" | "gzip" | "zstd";
 /** Detects the compression from the first four bytes. */
 export function compressionOf(head: Uint8Array): Compression {
   if (head[0] === 0x1f && head[1] === 0x8b) return "gzip";
-  const isZstd = head[0] === 0x28 && head[1] === 0xb5 && head[2] === 0x2f && head[3] === 0xfd;
-  return isZstd ? "zstd" : "none";
+  return startsWithFrame(head) ? "zstd" : "none";
 }
 
 const CHUNK_BYTES = 256 * 1_024;
@@ -35,10 +34,7 @@ async function* decompress(
   let offset = 0;
   try {
     const compressed = chunksOf(source, CHUNK_BYTES);
-    const chunks =
-      compression === "gzip"
-        ? throughStream(compressed, zlib.createGunzip({ chunkSize: CHUNK_BYTES }))
-        : decompressZstd(compressed);
+    const chunks = compression === "gzip" ? decompressGzip(compressed) : decompressZstd(compressed);
     for await (const chunk of chunks) {
       offset += chunk.length;
       yield chunk;
@@ -59,11 +55,46 @@ function throughStream(
   return stream;
 }
 
+/** zlib takes a zero byte after a member for padding, and silently ignores all that follows it. */
+async function* decompressGzip(compressed: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let bytes = 0;
+  /** The offset after the last byte that is not zero. */
+  let dataEnd = 0;
+  // This iterator has no `return`, so that it can continue after the stream has ended.
+  const next = async (): Promise<IteratorResult<Uint8Array>> => {
+    const result = await compressed.next();
+    if (result.done) return result;
+    const last = result.value.findLastIndex((byte) => byte !== 0);
+    if (last >= 0) dataEnd = bytes + last + 1;
+    bytes += result.value.length;
+    return result;
+  };
+  const gunzip = zlib.createGunzip({ chunkSize: CHUNK_BYTES });
+  try {
+    yield* throughStream({ [Symbol.asyncIterator]: () => ({ next }) }, gunzip);
+    const { bytesWritten } = gunzip;
+    for (let isAtEnd = false; ; isAtEnd = (await next()).done === true) {
+      if (dataEnd > bytesWritten)
+        throw new Error(`more data follows the zero bytes at byte ${bytesWritten} of the file`);
+      if (isAtEnd) return;
+    }
+  } finally {
+    // A live input may have a read in flight, which this would wait for.
+    compressed.return(undefined).catch(() => undefined);
+  }
+}
+
 async function* decompressZstd(compressed: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
   const frames = new ZstdFrames(compressed);
   do {
     yield* throughStream(frames.frame(), zlib.createZstdDecompress({ chunkSize: CHUNK_BYTES }));
   } while (await frames.next());
+}
+
+/** The result of `gunzipSync` with the option `info`, which its type omits. */
+interface GunzipResult {
+  readonly buffer: Buffer;
+  readonly engine: zlib.Zlib;
 }
 
 /**
@@ -74,7 +105,10 @@ export function smallGzip(input: Lookahead): ByteSource | undefined {
   if (!input.isAtEnd) return undefined;
   let text: Buffer;
   try {
-    text = zlib.gunzipSync(input.head, { maxOutputLength: MAX_SMALL_TEXT_BYTES });
+    const options = { maxOutputLength: MAX_SMALL_TEXT_BYTES, info: true };
+    const result = zlib.gunzipSync(input.head, options) as unknown as GunzipResult;
+    if (result.engine.bytesWritten < input.head.length) return undefined;
+    text = result.buffer;
   } catch {
     return undefined;
   }

@@ -4,6 +4,17 @@ const SKIPPABLE_MAGIC = 0x184d2a50;
 /** The type of a block that stores one byte, whatever its size field is. */
 const RLE_BLOCK = 1;
 
+/** Whether data starts with a zstd frame, or with a skippable one, as pzstd writes. */
+export function startsWithFrame(head: Uint8Array): boolean {
+  if (head.length < 4) return false;
+  const kind = new DataView(head.buffer, head.byteOffset).getUint32(0, true);
+  return kind === MAGIC || isSkippable(kind);
+}
+
+function isSkippable(kind: number): boolean {
+  return (kind & ~0xf) >>> 0 === SKIPPABLE_MAGIC;
+}
+
 /**
  * Splits zstd data into frames, using the lengths in frame and block headers (RFC 8878, section
  * 3.1). Without this, Deno 2.9 stops after the first frame and accepts a truncated one, and Bun 1.5
@@ -32,7 +43,7 @@ export class ZstdFrames {
     const magic = await this.#take(4);
     yield magic;
     const kind = magic.readUInt32LE();
-    if ((kind & ~0xf) >>> 0 === SKIPPABLE_MAGIC) {
+    if (isSkippable(kind)) {
       const length = await this.#take(4);
       yield length;
       return yield* this.#pass(length.readUInt32LE());

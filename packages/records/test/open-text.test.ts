@@ -1,3 +1,4 @@
+import { Readable } from "node:stream";
 import * as zlib from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { chunkSource, chunksOf } from "../src/byte-source.ts";
@@ -107,5 +108,28 @@ describe("openText", () => {
 
   it('reads zero bytes with compression: "none"', async () => {
     expect((await read(Buffer.from("ab\0c\n"), { compression: "none" })).text).toBe("ab\0c\n");
+  });
+});
+
+describe.each([1, 200_000])("two compressed parts of %i lines", (count) => {
+  const text = Array.from({ length: count }, (_, at) => `${at * 7_919}\n`).join("");
+  const member = zlib.gzipSync(text);
+  const whole = async (...parts) => {
+    const { source: bytes } = await openText(chunkSource(Readable.from([Buffer.concat(parts)])));
+    return Buffer.concat(await Array.fromAsync(chunksOf(bytes, 65_536))).toString();
+  };
+
+  it.each([1, 512, 600_000])("are rejected with %i zero bytes between them", async (zeros) => {
+    const reading = whole(member, Buffer.alloc(zeros), member);
+    await expect(reading).rejects.toMatchObject({ code: "invalid-input" });
+  });
+
+  it("may be padded with zero bytes", async () => {
+    expect(await whole(member, member, Buffer.alloc(600_000))).toBe(text + text);
+  });
+
+  it("may each follow a skippable zstd frame", async () => {
+    const parts = [Buffer.from("502a4d180400000000000000", "hex"), zlib.zstdCompressSync(text)];
+    expect(await whole(...parts, ...parts)).toBe(text + text);
   });
 });

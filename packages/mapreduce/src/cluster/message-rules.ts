@@ -58,6 +58,7 @@ const REPORT = shape("a task report", {
   badRecords: is.optional(list(OBJECT)),
   absentColumns: is.optional(list(is.string)),
   mistake: is.optional(is.string),
+  openLines: is.optional(list(OBJECT)),
 });
 const SEGMENTS = list(
   shape("a segment", {

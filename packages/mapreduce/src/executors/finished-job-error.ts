@@ -1,3 +1,4 @@
+import { grownLineError } from "../input/open-lines.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import type { TaskState, TrackerState } from "../tracker/tracker-state.ts";
 
@@ -11,7 +12,10 @@ export function finishedJobError(
   state: TrackerState,
   splits: readonly { readonly source: number }[],
 ): MapReduceError | undefined {
-  return returnedResultError(state, splits) ?? absentColumnError(state);
+  const openLines = state.maps.tasks.flatMap(({ result }) => result?.report.openLines ?? []);
+  return (
+    returnedResultError(state, splits) ?? absentColumnError(state) ?? grownLineError(openLines)
+  );
 }
 
 /**

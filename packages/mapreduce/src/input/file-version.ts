@@ -51,7 +51,7 @@ export function checkVersion(
 }
 
 /** Covers the first and last `SAMPLE_BYTES` of the first `bytes` bytes, without overlap. */
-function checksumOf(reader: DiskReader, bytes: number): number {
+export function checksumOf(reader: DiskReader, bytes: number): number {
   const sample = samples.subarray(0, bytes).fill(0);
   const tail = sample.subarray(SAMPLE_BYTES);
   // The tail is first, because a reader may still hold it from the split that ended there.

@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import { sep } from "node:path";
-import { isHiddenFileName } from "@quorate/records/internal";
+import { normalize, sep } from "node:path";
+import { isHiddenFileName, withoutRepeatedLinks } from "@quorate/records/internal";
 import { FileSystemError } from "@quorate/runtime";
 import { GLOBSTAR, Minimatch } from "minimatch";
 import type { Disk, FileTree } from "../disk/disk.ts";
@@ -35,7 +35,7 @@ export function leavingOut<T>(directories: readonly string[], find: () => T): T 
  *
  * Directories are read recursively. Names that start with `_` or `.`, such as `_SUCCESS`, are
  * skipped, so one job's output can be the next job's input. As in Spark, a name such as
- * `_type=order` is a partition and is read. Symbolic links are followed, and each directory is read
+ * `_type=order` is a partition and is read. Symbolic links are followed, and each directory and file is read
  * once per path. An interrupted replacement of an output is completed first; see `recoverOutput`.
  *
  * @param s3 The listing of the `s3://` paths.
@@ -129,7 +129,7 @@ const ROOT = /^(dfs:)?\/$/;
 
 /** Collects the files below a directory, optionally filtered by a glob. */
 class FileSearch {
-  readonly files: string[] = [];
+  readonly files: string[];
   /** Whether a path was skipped because the job itself writes it. */
   skippedOwnFiles = false;
   readonly #scope: SearchScope;
@@ -144,8 +144,8 @@ class FileSearch {
    * match under only one of a directory's names, so it skips only those that it is inside of.
    */
   readonly #entered = new Set<string>();
-  /** The entries of `files`, each as its directory's real path and its name, to omit duplicates. */
-  readonly #found = new Set<string>();
+  /** The path of each file, by its directory's real path and its name, to omit duplicates. */
+  readonly #found = new Map<string, string>();
 
   constructor(scope: SearchScope, directory: string, glob?: Minimatch) {
     const disk = scope.storage.tree;
@@ -159,6 +159,10 @@ class FileSearch {
       .map((path) => this.#realPath(path))
       .filter((path) => !isWithin(real, path));
     this.#enter(directory);
+    this.files = withoutRepeatedLinks([...this.#found], ([entry, path]) => {
+      const realPath = this.#realPath(path);
+      return { realPath, isLink: normalize(realPath) !== normalize(entry) };
+    }).map(([, path]) => path);
   }
 
   #enter(directory: string): void {
@@ -199,8 +203,7 @@ class FileSearch {
     const real = `${directory}/${name}`;
     if (!isWanted || this.#found.has(real)) return;
     if (this.#own.length > 0 && this.#isOwn(this.#realPath(path))) return;
-    this.#found.add(real);
-    this.files.push(path);
+    this.#found.set(real, path);
   }
 
   #isOwn(real: string): boolean {
@@ -211,7 +214,7 @@ class FileSearch {
 
   /** Returns a dangling link unchanged, so that opening it reports the error. */
   #realPath(path: string): string {
-    return this.#disk.exists(path) ? (this.#disk.realPath?.(path) ?? path) : path;
+    return this.#disk.realPath && this.#disk.exists(path) ? this.#disk.realPath(path) : path;
   }
 }
 

@@ -2,6 +2,7 @@ import type { JsonOptions, LargeIntegers, NumberFormat } from "@quorate/records"
 import type { RecordBatch as Lines } from "@quorate/records/internal";
 import type { FileIdentity } from "../disk/disk.ts";
 import type { ObjectVersion } from "../s3/s3-file.ts";
+import type { OpenLine } from "../task-report.ts";
 
 /**
  * A source of records. Every worker creates its own copy by loading the job's module, so an input
@@ -83,6 +84,12 @@ export interface ReadOptions {
    */
   readonly onTooLarge?: (offset: number, bytes: number, file?: string) => void;
   readonly signal?: AbortSignal;
+  /**
+   * Called if a file's last line was read without a line end.
+   *
+   * @internal
+   */
+  readonly onOpenLine?: (line: OpenLine) => void;
   /**
    * Makes a file input read these bytes, in the same way as standard input, instead of opening the
    * split's file. The split must have `start: 0` and `end: null`.

@@ -1,0 +1,75 @@
+/** The rules by which jobs and streams select the files of a directory. */
+import { type ByteSource, readUpTo } from "./byte-source.ts";
+import { RecordsError } from "./records-error.ts";
+import { compressionOf, unpacked } from "./unpack.ts";
+
+/**
+ * Whether a directory listing should skip a file, as Hadoop and Spark do: `.staging`, `_SUCCESS`.
+ * A partition directory such as `_day=1` is not hidden. A volume's `lost+found` is, because only
+ * root can list it.
+ */
+export function isHiddenFileName(name: string): boolean {
+  if (name === "lost+found") return true;
+  return name.startsWith(".") || (name.startsWith("_") && !name.includes("="));
+}
+
+/**
+ * Returns the files that are read, so that links to one file count once. Of several names, the
+ * file's own is preferred, and then the first link.
+ *
+ * @param resolve Returns the real path of a file, and whether its name is a symbolic link.
+ */
+export function withoutRepeatedLinks<F>(
+  files: readonly F[],
+  resolve: (file: F) => { readonly realPath: string; readonly isLink: boolean },
+): F[] {
+  const resolved = files.map((file) => ({ file, ...resolve(file) }));
+  const read = new Set(resolved.filter(({ isLink }) => !isLink).map(({ realPath }) => realPath));
+  return resolved.flatMap(({ file, realPath, isLink }) => {
+    if (isLink && read.has(realPath)) return [];
+    read.add(realPath);
+    return [file];
+  });
+}
+
+/** Returns the name that decompressing a file gives it, which is `name` for any other file. */
+export function uncompressedName(name: string): string {
+  return name.replace(/\.(gz|zst)$/, "");
+}
+
+/** Two files that agree in this much text count as equal. */
+const COMPARED_BYTES = 2 ** 20;
+const MAGIC_BYTES = 4;
+
+/**
+ * Compares the decompressed text of two files, one of which may be a copy of the other. `"shorter"`
+ * means that the second starts with all of the first, as while a copy is being written.
+ */
+export async function compareTexts(
+  openFirst: () => ByteSource,
+  openSecond: () => ByteSource,
+): Promise<"equal" | "shorter" | "longer" | "different"> {
+  const first = await textStart(openFirst, COMPARED_BYTES);
+  const second = await textStart(openSecond, COMPARED_BYTES);
+  const length = Math.min(first.length, second.length);
+  if (first.compare(second, 0, length, 0, length) !== 0) return "different";
+  if (first.length === second.length) return "equal";
+  return first.length < second.length ? "shorter" : "longer";
+}
+
+/** Returns the first decompressed bytes, or none if the compressed data is truncated or corrupt. */
+export async function textStart(open: () => ByteSource, bytes: number): Promise<Buffer> {
+  let source = open();
+  try {
+    const compression = compressionOf(await readUpTo(source, MAGIC_BYTES));
+    source.close();
+    source = compression === "none" ? open() : unpacked(open(), compression);
+    return await readUpTo(source, bytes);
+  } catch (error) {
+    // Reading the file reports this.
+    if (error instanceof RecordsError) return Buffer.alloc(0);
+    throw error;
+  } finally {
+    source.close();
+  }
+}
