@@ -86,7 +86,7 @@ describe("a backup writer", () => {
     expect(restorePoints.slice(1).map(({ isBroken }) => isBroken)).toEqual([false, false]);
   });
 
-  it("backs up a cluster that was restored to before a store was added, but no empty one", async () => {
+  it("backs up a cluster that was restored to before a store was added, but no other one", async () => {
     const atMs = await addChange();
     const shards = ["stock", "prices"];
     const add = async ({ backup }: BackedUpCluster) => {
@@ -95,8 +95,19 @@ describe("a backup writer", () => {
       return await writer.add();
     };
     await using extended = await BackedUpCluster.start({ shards });
+    await (await Restore.open(place.name)).into(extended.backup);
     for (const store of extended.stores.values()) await store.put("tea", "3");
     await add(extended);
+
+    await using used = await BackedUpCluster.start({ shards });
+    for (const store of [used.coordination, ...used.stores.values()]) {
+      await store.put("visitor", "1");
+      await store.advanceRevision(2 ** 47);
+    }
+    const objects = await place.plain.list();
+    const ids = `${used.coordination.storeId}.*${cluster.coordination.storeId}`;
+    await expect(add(used)).rejects.toThrow(new RegExp(`another cluster.*${ids}.*restore it`));
+    expect(await place.plain.list()).toEqual(objects);
 
     await using replacement = await BackedUpCluster.start({ shards });
     await expect(add(replacement)).rejects.toThrow(/would displace it/);

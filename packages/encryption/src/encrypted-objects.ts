@@ -51,6 +51,7 @@ export function encryptedObjects<Listed>(
   validate.argument("objects", objects, is.object("an object store"));
   const { keys, allowPlain = false } = validate.options("encryptedObjects", options, RULES);
   return {
+    isEncrypted: true,
     list: () => objects.list(),
     get: (name) => decrypt(name, objects.get(name), keys, allowPlain),
     remove: (name) => objects.remove(name),

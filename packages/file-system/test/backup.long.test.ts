@@ -200,7 +200,7 @@ it("never continues the history of another store, and rejects a compacted positi
 it("completes if the store gets its first ID during the backup, but not after a recovery", async () => {
   const { fs, kv, capture, exportPart } = await startFileSystem();
   await fs.writeFile("/a", bytesOf(5_000));
-  const storeId = vi.spyOn(kv, "storeId", "get").mockReturnValue("/0");
+  const storeId = vi.spyOn(kv, "history", "get").mockReturnValue("/0");
   const position = await capture();
   storeId.mockReturnValue("assigned/0");
   expect(await restoredTree([await exportPart(position)])).toEqual(await treeOf(fs));

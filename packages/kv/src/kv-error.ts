@@ -75,6 +75,7 @@ export const COMMAND_ERROR_CODES = [
  * - `not-found`: an archived object does not exist, or no backup covers the requested time.
  * - `truncated`: a backup ends before its trailer.
  * - `wrong-part`: a backup part does not start where the previous part ends.
+ * - `position-lost`: a pipeline's checkpoint is of another store, or of another history of it.
  */
 export type KvErrorCode =
   | CommandErrorCode
@@ -88,7 +89,8 @@ export type KvErrorCode =
   | "corrupt"
   | "not-found"
   | "truncated"
-  | "wrong-part";
+  | "wrong-part"
+  | "position-lost";
 
 /** The error class of this package. */
 export class KvError extends QuorateError<KvErrorCode> {
@@ -107,7 +109,8 @@ export class KvError extends QuorateError<KvErrorCode> {
   /** For a watch that failed as `compacted`: a revision from which it can read and watch again. */
   readonly compactRevision: number | undefined;
   /**
-   * True if a watch failed or a lease was lost because the store was wiped, restored or recovered.
+   * True if a watch failed or a lease was lost because the store was wiped, restored or recovered,
+   * or if an archive rejected another store.
    * Revisions and data read earlier do not apply to the new store.
    */
   readonly isStoreReplaced: boolean;

@@ -212,6 +212,10 @@ export interface RevokeLease {
 export interface AdvanceRevision {
   readonly kind: "advance-revision";
   readonly revision: number;
+  /** The ID of a restored backup, which becomes the store's. Needs command version 5. @internal */
+  readonly storeId?: string | undefined;
+  /** The log's era after a recovery. Each has an effect once. Needs command version 5. @internal */
+  readonly era?: number | undefined;
 }
 
 /** Changes the settings that it specifies. A higher quota also clears the `no-space` alarm. */

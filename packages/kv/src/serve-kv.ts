@@ -12,6 +12,7 @@ import { batchTraces } from "@quorate/transport/internal";
 import type { Transport } from "@quorate/transport";
 import { ReplyBatch, errorReply } from "./reply-batch.ts";
 import { serveExports } from "./backup/serve-exports.ts";
+import { isIdentityEntry } from "./codec/wire-numbers.ts";
 import { isFromNewerClient } from "./command-versions.ts";
 import { holdsOf, WriteGate } from "./cut/write-gate.ts";
 import { ENVIRONMENT_RULES } from "./environment-rules.ts";
@@ -248,7 +249,7 @@ function handleRequest(
   served: Served,
   request: Exclude<Request, { readonly kind: "read" }>,
 ): Promise<Reply> {
-  const { log, leases, gate } = served;
+  const { log, leases, gate, settings } = served;
   const { timeoutMs } = request;
   switch (request.kind) {
     case "propose": {
@@ -259,7 +260,9 @@ function handleRequest(
         (gate.opened?.then(propose) ?? propose()).then(proposalReply);
       if (isFromNewerClient(command)) return Promise.resolve(UNSUPPORTED);
       if (log.machine.exceedsEngine(command)) return Promise.resolve(KEY_TOO_LARGE);
-      if (log.machine.hasRecordedSettings) return write();
+      if (isIdentityEntry(command))
+        return refuseStoreId(served).then((refusal) => refusal ?? write());
+      if (!settings.isDue) return write();
       return recordSettings(served, timeoutMs).then((refusal) => refusal ?? write());
     }
     case "open-session": {
@@ -273,6 +276,13 @@ function handleRequest(
     case "leases":
       return read(log, timeoutMs, () => ({ kind: "leases", leases: log.machine.leases() }));
   }
+}
+
+/** Returns a reply if a store ID must not be proposed, because it would stop a node of 0.3.0. */
+async function refuseStoreId({ log, settings }: Served): Promise<Reply | undefined> {
+  const { role, leader } = log.status();
+  if (role !== "leader") return { kind: "rejected", reason: "not-leader", leader };
+  return (await settings.acceptsStoreId()) ? undefined : UNSUPPORTED;
 }
 
 /** Records the store's settings before a write. Returns a reply if the write must not be proposed. */

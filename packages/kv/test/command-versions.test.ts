@@ -109,14 +109,27 @@ describe("a store of 0.2.0", () => {
   });
 });
 
+describe("a cluster with a node of 0.3.0", () => {
+  it("records no store ID until that node is upgraded", async () => {
+    const { kv, logs, serve, settled } = await cluster(4);
+    const ids = () => [...logs.values()].map(({ machine }) => machine.restoredId);
+    expect(await settled(kv.adoptStoreId("restored"))).toEqual(UNSUPPORTED);
+    expect(ids()).toEqual([undefined, undefined, undefined]);
+
+    for (const name of ["b", "c"]) serve(name, 5);
+    expect(await settled(kv.adoptStoreId("restored"))).toMatchObject({ kind: "committed" });
+    expect(kv.storeId).toBe("restored");
+  });
+});
+
 describe("a command of a newer version", () => {
-  const newerEntry = Buffer.from("\xFFQKV\x05\x06rename...", "latin1");
+  const newerEntry = Buffer.from("\xFFQKV\x06\x06rename...", "latin1");
 
   it("stops a node that finds it in the log, before any entry of its batch is applied", () => {
     const machine = new KvStateMachine();
     const entries = [encodeCommand(put("a")), newerEntry];
     expect(() => machine.apply(entries.map((command, at) => ({ index: at + 1, command })))).toThrow(
-      /the command "rename" needs command version 5.*upgrade this node/,
+      /the command "rename" needs command version 6.*upgrade this node/,
     );
     expect(machine.size).toBe(0);
   });

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { type ExtendedKvClient, put } from "../src/index.ts";
-import { isSameStore } from "../src/internal.ts";
+import { isSameHistory } from "../src/internal.ts";
 import { encodeReplies } from "../src/protocol/reply-codec.ts";
 import { ReplaceableStore } from "./replaceable-store.ts";
 
@@ -65,18 +65,18 @@ describe("a replaced store", () => {
     [false, undefined, { clusterId: undefined, term: 2 ** 26 }],
     [false, undefined, { clusterId: "assigned", term: 2 ** 26 }],
     [false, "first", { clusterId: "not-the-first" }],
-  ])("`isSameStore` is %s from the cluster ID %s to %j", async (isSame, clusterId, identity) => {
+  ])("`isSameHistory` is %s from the cluster ID %s to %j", async (isSame, clusterId, identity) => {
     store.replace({ clusterId });
     await store.settled(client.get("k"));
-    const earlier = client.storeId!;
+    const earlier = client.history!;
     store.replace(identity);
     await store.settled(client.get("k"));
-    expect(isSameStore(earlier, client.storeId!)).toBe(isSame);
+    expect(isSameHistory(earlier, client.history!)).toBe(isSame);
   });
 
   it("a stale read does not report an identity", async () => {
     await store.settled(client.get("k", { consistency: "stale" }));
-    expect(client.storeId).toBeUndefined();
+    expect(client.history).toBeUndefined();
   });
 });
 

@@ -22,6 +22,8 @@ export interface ReplicatedLog<S extends StateMachine = StateMachine> {
    * Use `read` to query it with a freshness guarantee.
    */
   readonly machine: S;
+  /** Whether this node's files are encrypted. @internal */
+  readonly isEncrypted?: boolean;
   /**
    * Proposes a command. Cluster failures are reported in the outcome, not as a rejected promise.
    * You can reuse the buffer as soon as the call returns.

@@ -1,5 +1,5 @@
 import type { ExtendedKvClient, KvClient } from "@quorate/kv";
-import { isSameStore } from "@quorate/kv/internal";
+import { isSameHistory } from "@quorate/kv/internal";
 import { pause } from "@quorate/runtime";
 import { nonAtomically } from "@quorate/runtime/errors/internal";
 import { is } from "@quorate/runtime/options/internal";
@@ -29,7 +29,7 @@ export interface FilesBackupOptions extends SharedOptions {
 
 /** Dependencies of `filesBackup`. */
 export interface FilesBackupDependencies extends Dependencies {
-  readonly kv: KvClient & Partial<Pick<ExtendedKvClient, "storeId">>;
+  readonly kv: KvClient & Partial<Pick<ExtendedKvClient, "history">>;
 }
 
 /** A part of a backup of the files. */
@@ -83,15 +83,15 @@ export function filesBackup(
   const calls = new NodeCalls(store);
   const history = new NamespaceHistory(kv, clock, store.options.prefix);
 
-  async function currentStoreId(): Promise<string | null> {
+  async function currentHistory(): Promise<string | null> {
     // The client learns the ID from a response.
     await kv.get(`${store.options.prefix}identity`);
-    return kv.storeId ?? null;
+    return kv.history ?? null;
   }
 
   /** The same revision of a wiped or restored store is a different namespace. */
   function requireSameStore({ storeId }: FilesPosition): void {
-    if (isSameStore(storeId ?? "", kv.storeId ?? "")) return;
+    if (isSameHistory(storeId ?? "", kv.history ?? "")) return;
     throw new DfsError("unavailable", "the metadata store was replaced during the backup; retry");
   }
 
@@ -99,8 +99,8 @@ export function filesBackup(
     const isSameHistory =
       since?.storeId === position.storeId && since.revision <= position.revision;
     const base = isSameHistory ? since : undefined;
-    // Refreshes `kv.storeId`, which `requireSameStore` compares.
-    await currentStoreId();
+    // Refreshes `kv.history`, which `requireSameStore` compares.
+    await currentHistory();
     const changes = base && (await history.changesBetween(base.revision, position.revision));
     requireSameStore(position);
     const source = { history, read: (piece: Piece) => readPieces(calls, [piece]) };
@@ -134,7 +134,7 @@ export function filesBackup(
   return {
     async capture(revision) {
       validate.argument("revision", revision, is.integer({ min: 1 }));
-      return { revision, storeId: await currentStoreId() };
+      return { revision, storeId: await currentHistory() };
     },
     async export(position, since) {
       validate.argument("position", position, POSITION);

@@ -33,6 +33,7 @@ export const ARCHIVE_RULES: OptionRules<ArchiveOptions> = {
     expected: "up to 64 letters, digits, dots, underscores or hyphens",
     accepts: (name: unknown) => typeof name === "string" && /^[\w.-]{0,64}$/.test(name),
   },
+  plaintext: is.boolean,
 };
 
 export const ARCHIVE_DEPENDENCY_RULES: OptionRules<ArchiveDependencies> = {

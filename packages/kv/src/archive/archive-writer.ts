@@ -3,10 +3,9 @@ import { emitWarning } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { type BackupPart, discard } from "../backup/export-backup.ts";
 import { hashOfKeys, type StateHashes } from "../backup/live-hash.ts";
-import { SKIPPED_REVISIONS } from "../client/import-parts.ts";
 import { KvError, validate } from "../kv-error.ts";
 import { CREATE_RULES } from "./archive-rules.ts";
-import { type ArchivedPart, isFull, type Position } from "./archived-part.ts";
+import { type ArchivedPart, isFull, type Position, storeIdIn } from "./archived-part.ts";
 import { Chains } from "./chains.ts";
 import { asFault, isEncrypted } from "./check-part.ts";
 import { newestRestorable, type PartStorage } from "./part-storage.ts";
@@ -28,8 +27,8 @@ export interface CreateOptions {
   /** @default "incremental" */
   readonly kind?: BackupKind;
   /**
-   * Accepts a store that neither continues the archive nor was restored from it. Its backups then
-   * become the ones that `restore` selects, and that `prune` retains.
+   * Accepts a store whose ID is not the archive's. Its backups then become
+   * the ones that `restore` selects, and that `prune` retains.
    *
    * @default false
    */
@@ -85,6 +84,11 @@ export interface ArchiveWriter extends AsyncDisposable {
   stop(): Promise<void>;
 }
 
+interface PartWriterOptions extends WriterOptions {
+  /** Whether a store that is encrypted at rest may be backed up. */
+  readonly acceptsEncrypted: boolean;
+}
+
 type FullReason = NonNullable<CreatedBackup["fullSince"]>;
 
 /** An exported part. `hashes` is undefined if the store runs a version that has none. */
@@ -101,8 +105,8 @@ interface ArchiveEnd {
   lastFull: ArchivedPart | undefined;
   /** The creation time of the newest part of any history. */
   newestMs: number;
-  /** Set by a refusal, so that its retries do not list the archive again. */
-  isOfAnotherStore?: boolean;
+  /** The ID of the store that wrote `last`, if it is known. */
+  storeId: string | undefined;
   readonly listedAtMs: number;
 }
 
@@ -117,7 +121,7 @@ const MAX_REHASH_BYTES = 134_217_728;
 export class PartWriter implements ArchiveWriter {
   readonly #storage: PartStorage;
   readonly #source: BackupSource;
-  readonly #options: WriterOptions;
+  readonly #options: PartWriterOptions;
   readonly #clock: Clock;
   readonly #random: Random;
   #end: ArchiveEnd | undefined;
@@ -131,7 +135,7 @@ export class PartWriter implements ArchiveWriter {
   constructor(
     storage: PartStorage,
     source: BackupSource,
-    options: WriterOptions,
+    options: PartWriterOptions,
     { clock, random }: { readonly clock: Clock; readonly random: Random },
   ) {
     this.#storage = storage;
@@ -170,7 +174,13 @@ export class PartWriter implements ArchiveWriter {
     const end = await this.#currentEnd();
     // Keep the parts in order even if the clock was set back.
     const madeAtMs = Math.max(this.#clock.wallTime(), end.newestMs + 1);
-    const { exported, base, history, fullSince } = await this.#export(end, kind, newHistory);
+    const { exported, base, history, fullSince } = await this.#export(end, kind);
+    const hasDiverged = fullSince === "another-store" && history !== end.last?.history;
+    const refusal = this.#refusalOf(exported.part, hasDiverged, newHistory ? undefined : end);
+    if (refusal) {
+      await discard(exported.part);
+      throw refusal;
+    }
     const position = { history, revision: exported.part.revision };
     let part: ArchivedPart | undefined;
     if (base && hasNothingNew(exported.part, end.last)) await discard(exported.part);
@@ -179,8 +189,8 @@ export class PartWriter implements ArchiveWriter {
       // A failed upload may still have stored the object, which only a new listing shows.
       this.#end = undefined;
       part = await this.#storage.put(exported.part, placement, onProgress);
+      end.storeId = part.storeId ?? (history === end.last?.history ? end.storeId : undefined);
       end.last = part;
-      end.isOfAnotherStore = false;
       if (isFull(part)) end.lastFull = part;
       end.newestMs = madeAtMs;
       this.#end = end;
@@ -194,22 +204,14 @@ export class PartWriter implements ArchiveWriter {
   async #export(
     end: ArchiveEnd,
     kind: BackupKind,
-    newHistory = false,
   ): Promise<{ exported: Export; history: string; base?: ArchivedPart; fullSince?: FullReason }> {
     const { last, lastFull } = end;
     // Every kind is checked against the last part, so that a history never branches.
     const next = last ? await this.#exportAfter(last) : "first";
-    if (last && next === "another-store" && !newHistory) {
-      end.isOfAnotherStore ||= !(await this.#hasPassed(lastFull));
-      if (end.isOfAnotherStore) throw anotherStore(last);
-    }
     if (!last || typeof next === "string") {
-      const fullSince = typeof next === "string" ? next : "first";
       const exported = await this.#exportFrom(0);
-      if (last && last.revision > 1 && !newHistory && isRestoredBlank(exported.part)) {
-        await discard(exported.part);
-        throw anotherStore(last);
-      }
+      const reason = typeof next === "string" ? next : "first";
+      const fullSince = isOtherId(exported.part, end.storeId) ? "another-store" : reason;
       return { exported, history: this.#newHistory(), fullSince };
     }
     const { history } = last;
@@ -221,27 +223,13 @@ export class PartWriter implements ArchiveWriter {
     return { exported: await this.#exportFrom(0), history, fullSince: changes };
   }
 
-  /**
-   * Whether the store once had the state of `full` or of a later part, as after a restore, or after
-   * a recovery that lost the last writes. Earlier parts do not count: an application may write the
-   * same first keys to every empty store.
-   */
-  async #hasPassed(full: ArchivedPart | undefined): Promise<boolean> {
-    if (!full) return false;
-    // Every store starts at revision 1.
-    const fromRevision = Math.max(2, full.revision);
-    const parts = (await this.#storage.list())
-      .filter(({ history, revision }) => history === full.history && revision >= fromRevision)
-      .sort((one, other) => one.revision - other.revision);
-    // The shared parts lie between those that the store has compacted and those that it lacks.
-    for (let low = 0, high = parts.length; low < high;) {
-      const middle = (low + high) >> 1;
-      const exported = await this.#exportAfter(parts[middle]!);
-      if (typeof exported !== "string") return discard(exported.part).then(() => true);
-      if (exported === "another-store") high = middle;
-      else low = middle + 1;
-    }
-    return false;
+  /** @param end The end of the archive, unless any store is accepted. */
+  #refusalOf(part: BackupPart, hasDiverged: boolean, end?: ArchiveEnd): KvError | undefined {
+    if (part.isStoreEncrypted && !this.#options.acceptsEncrypted) return wouldBePlain();
+    if (!end?.last) return undefined;
+    // Without both IDs, only a store that provably does not continue the last part is another one.
+    const isOther = part.storeId && end.storeId ? part.storeId !== end.storeId : hasDiverged;
+    return isOther ? anotherStore(part, end.last, end.storeId) : undefined;
   }
 
   /** Exports the changes after `base`, or returns the reason why the store does not continue it. */
@@ -255,6 +243,7 @@ export class PartWriter implements ArchiveWriter {
       throw error;
     }
     const { part, hashes } = exported;
+    if (isOtherId(part, this.#end?.storeId)) return discard(part).then(() => "another-store");
     if (hashes?.start !== undefined && base.stateHash === undefined) {
       await discard(part);
       const stateHash = await this.#rehash(base);
@@ -300,7 +289,8 @@ export class PartWriter implements ArchiveWriter {
     const chains = new Chains(parts);
     const last = newestRestorable(parts, chains, this.#history) ?? newestRestorable(parts, chains);
     const lastFull = parts.findLast((part) => isFull(part) && part.history === last?.history);
-    return (this.#end = { last, lastFull, newestMs: newest?.madeAtMs ?? 0, listedAtMs });
+    const storeId = last && storeIdIn(parts, last.history);
+    return (this.#end = { last, lastFull, storeId, newestMs: newest?.madeAtMs ?? 0, listedAtMs });
   }
 
   #consolidateIfDue(end: ArchiveEnd): void {
@@ -345,16 +335,24 @@ function hasNothingNew(part: BackupPart, last: ArchivedPart | undefined): boolea
   return part.fromRevision === last?.fromRevision && part.revision === last.revision;
 }
 
-/** Whether a store has only restored the backup of one that was never written, and so looks compacted. */
-function isRestoredBlank({ revision, aboutBytes }: BackupPart): boolean {
-  return aboutBytes === 0 && revision === SKIPPED_REVISIONS + 2;
+function isOtherId(part: BackupPart, storeId: string | undefined): boolean {
+  return part.storeId !== undefined && storeId !== undefined && part.storeId !== storeId;
 }
 
-function anotherStore(last: ArchivedPart): KvError {
+function anotherStore(part: BackupPart, last: ArchivedPart, storeId: string | undefined): KvError {
+  const problem = isOtherId(part, storeId)
+    ? `the store has the ID ${part.storeId}, but the last backup is of the store ${storeId}`
+    : `the store does not continue the last backup, ${last.name}`;
   const message =
-    `the store does not continue the last backup, ${last.name}, and would displace it. Restore ` +
-    "the store first, or choose another location or `store` name. To start over in this " +
-    "archive, call create with newHistory: true once";
+    `${problem}, and a backup would displace it. Restore the store first, or choose another ` +
+    "location or `store` name. To start over in this archive, call create with newHistory: true once";
+  return new KvError("invalid-option", message, { isStoreReplaced: true });
+}
+
+function wouldBePlain(): KvError {
+  const message =
+    "the store is encrypted, and its backup would not be; wrap the archive's objects with " +
+    "encryptedObjects, or set plaintext: true if the location has its own encryption";
   return new KvError("invalid-option", message);
 }
 

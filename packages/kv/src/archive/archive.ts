@@ -7,7 +7,6 @@ import {
   systemRandom,
 } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options/internal";
-import { SKIPPED_REVISIONS } from "../client/import-parts.ts";
 import { KvError, validate } from "../kv-error.ts";
 import {
   ARCHIVE_DEPENDENCY_RULES,
@@ -32,7 +31,7 @@ import {
   warnOfFailure,
   type WriterOptions,
 } from "./archive-writer.ts";
-import { type ArchivedPart, partsIn } from "./archived-part.ts";
+import { type ArchivedPart, partsIn, storeIdIn } from "./archived-part.ts";
 import type { PartFault } from "./check-part.ts";
 import { locateBackup, type LocatedBackup, type PointInTime } from "./locate-backup.ts";
 import { PartStorage } from "./part-storage.ts";
@@ -83,6 +82,13 @@ export interface ArchiveOptions {
    * @default no name
    */
   readonly store?: string | undefined;
+  /**
+   * Backs up a store that is encrypted at rest although `objects` does not encrypt. Set it only for
+   * a location that has its own encryption.
+   *
+   * @default false
+   */
+  readonly plaintext?: boolean | undefined;
 }
 
 /** Optional dependencies of `Archive`. */
@@ -98,16 +104,22 @@ export class Archive {
   readonly #storage: PartStorage;
   readonly #clock: Clock;
   readonly #random: Random;
+  readonly #acceptsEncrypted: boolean;
 
   /** @throws {KvError} `invalid-option`. */
   constructor(options: ArchiveOptions, dependencies?: ArchiveDependencies) {
-    const { objects, store } = validate.options("Archive", options, ARCHIVE_RULES);
+    const {
+      objects,
+      store,
+      plaintext = false,
+    } = validate.options("Archive", options, ARCHIVE_RULES);
     const { clock = systemClock, random = systemRandom } = validate.options(
       "Archive",
       dependencies,
       ARCHIVE_DEPENDENCY_RULES,
     );
     this.#storage = new PartStorage(objects, store === "" ? undefined : store);
+    this.#acceptsEncrypted = plaintext || objects.isEncrypted === true;
     this.#clock = clock;
     this.#random = random;
   }
@@ -120,8 +132,9 @@ export class Archive {
   /**
    * Adds a part. The store can accept writes during the backup.
    *
-   * @throws {KvError} `unavailable`, or any error of the object store. `invalid-option` if the last
-   *   backup is encrypted and `objects` is not, or if `source` is another store.
+   * @throws {KvError} `unavailable`, or any error of the object store. `invalid-option` if the store
+   *   or the last backup is encrypted and `objects` is not, or, with `isStoreReplaced`, if `source`
+   *   is another store.
    */
   async create(source: BackupSource, options?: CreateOptions): Promise<CreatedBackup> {
     const writer = this.writer(source, { consolidateEveryMs: Infinity });
@@ -137,7 +150,12 @@ export class Archive {
     validate.argument("source", source, BACKUP_SOURCE);
     const checked = validate.options("writer", options, WRITER_RULES);
     const dependencies = { clock: this.#clock, random: this.#random };
-    return new PartWriter(this.#storage, source, checked, dependencies);
+    return new PartWriter(
+      this.#storage,
+      source,
+      { ...checked, acceptsEncrypted: this.#acceptsEncrypted },
+      dependencies,
+    );
   }
 
   /**
@@ -216,13 +234,11 @@ export class Archive {
     const parts = await this.parts();
     const backup = await locateBackup(objects, parts, { history, revision, timeMs });
     // A client skips revisions. After an earlier state, the original reached those of later parts.
-    const highest = parts.reduce((max, part) => Math.max(max, part.revision), 0);
-    const skip = "advanceRevision" in target && {
-      skipRevisions: highest - backup.revision + SKIPPED_REVISIONS,
-    };
-    return readChain(objects, parts, backup, (chain) =>
-      target.importFrom(chain, { ...skip, ...options, revision: backup.revision } as O),
-    );
+    const highestRevision = parts.reduce((max, part) => Math.max(max, part.revision), 0);
+    const skip = "advanceRevision" in target && { highestRevision };
+    const storeId = !backup.parts.some((part) => part.storeId) && storeIdIn(parts, backup.history);
+    const given = { ...skip, ...(storeId && { storeId }), ...options, revision: backup.revision };
+    return readChain(objects, parts, backup, (chain) => target.importFrom(chain, given as O));
   }
 
   /**

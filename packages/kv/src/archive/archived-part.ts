@@ -16,6 +16,8 @@ export interface Position {
 export interface ArchivedPart extends StoredObject {
   /** The name of the store, if it has one. */
   readonly store: string | undefined;
+  /** The store's ID, or undefined if the store did not report one. */
+  readonly storeId: string | undefined;
   /** Same as `Position.history`. Parts written before histories had IDs have sixteen zeros. */
   readonly history: string;
   /**
@@ -43,13 +45,14 @@ export const LEGACY_HISTORY = "0000000000000000";
 
 /** An object's name encodes all of the part's metadata, so that listing needs no reads. */
 const NAME =
-  /^(?:([A-Za-z0-9._-]{1,64})_)?(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z_(\d+)-(\d+)_([0-9a-f]{16}|full)_([0-9a-f]{16})(?:_([0-9a-f]{16})_([0-9a-f]{16}|none))?\.kv$/;
+  /^(?:([A-Za-z0-9._-]{1,64})_)?(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z_(\d+)-(\d+)_([0-9a-f]{16}|full)_([0-9a-f]{16})(?:_([0-9a-f]{16})_([0-9a-f]{16}|none)(?:_([0-9A-Za-z]{1,32}))?)?\.kv$/;
 
 /** @throws {KvError} `corrupt` if the name would not be recognized in a listing. */
 export function nameOf(part: PartMetadata): string {
   const { store, fromRevision, revision, mark, after = "full", history, stateHash = "none" } = part;
   const time = new Date(part.madeAtMs).toISOString().replaceAll(/[-:]/g, "");
   const fields = [time, `${fromRevision}-${revision}`, after, mark, history, stateHash];
+  if (part.storeId !== undefined) fields.push(part.storeId);
   const name = `${store === undefined ? "" : `${store}_`}${fields.join("_")}.kv`;
   if (NAME.test(name)) return name;
   const message = `the store exported a part with invalid metadata: ${JSON.stringify(name)}`;
@@ -66,15 +69,26 @@ export function isFull({ after }: ArchivedPart): boolean {
   return after === undefined;
 }
 
+/**
+ * Returns the ID of the store that wrote a history. A history without one adopts the next ID in the
+ * archive, which is that of the store that continued it.
+ */
+export function storeIdIn(parts: readonly ArchivedPart[], history: string): string | undefined {
+  const own = parts.findLast((part) => part.history === history && part.storeId);
+  const later = parts.slice(parts.findLastIndex((part) => part.history === history));
+  return (own ?? later.find((part) => part.storeId))?.storeId;
+}
+
 function parsePart({ name, bytes }: StoredObject): ArchivedPart | undefined {
   const match = NAME.exec(name);
   if (!match) return undefined;
   const [, store, year, month, day, hours, minutes, seconds, from, last, ...hashes] = match;
-  const [after, mark = "", history = LEGACY_HISTORY, stateHash] = hashes;
+  const [after, mark = "", history = LEGACY_HISTORY, stateHash, storeId] = hashes;
   const madeAtMs = Date.parse(`${year}-${month}-${day}T${hours}:${minutes}:${seconds}Z`);
   if (Number.isNaN(madeAtMs)) return undefined;
   return {
     store,
+    storeId,
     name,
     bytes,
     history,

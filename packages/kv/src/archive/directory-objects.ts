@@ -1,4 +1,5 @@
 import { type FileSystem, type ObjectStore, systemFileSystem } from "@quorate/runtime";
+import { encrypts } from "@quorate/runtime/internal";
 import { directoryObjects as objectsIn } from "@quorate/runtime/objects/internal";
 import { is } from "@quorate/runtime/options/internal";
 import { ENVIRONMENT_RULES } from "../environment-rules.ts";
@@ -19,5 +20,7 @@ export function directoryObjects(
     ...ENVIRONMENT_RULES,
     fileSystem: is.fileSystem(),
   });
-  return objectsIn(fileSystem, directory, KvError);
+  return Object.assign(objectsIn(fileSystem, directory, KvError), {
+    isEncrypted: encrypts(fileSystem),
+  });
 }

@@ -1,5 +1,4 @@
 import type { ObjectStore } from "@quorate/runtime";
-import { emitWarning } from "@quorate/runtime/internal";
 import { KvError } from "../kv-error.ts";
 import { type ArchivedPart, isFull, type Position } from "./archived-part.ts";
 import { Chains } from "./chains.ts";
@@ -101,10 +100,7 @@ async function partWithRevision(
     }
     part ??= containing.get(history);
     if (!part) continue;
-    if (index === 0) {
-      warnOfOtherHistories(parts, { history, revision }, new Set(containing.keys()));
-      return part;
-    }
+    if (index === 0) return part;
     candidates.push(part);
   }
   if (candidates.length > 1) {
@@ -114,20 +110,6 @@ async function partWithRevision(
   if (candidates.length > 0 || compactRevision === Infinity) return candidates[0];
   const message = `no backup has revision ${revision}; the next one in a backup is ${compactRevision}`;
   throw new KvError("compacted", message, { compactRevision });
-}
-
-function warnOfOtherHistories(
-  parts: readonly ArchivedPart[],
-  { history, revision }: Position,
-  others: Set<string>,
-): void {
-  others.delete(history);
-  if (others.size === 0) return;
-  emitWarning(
-    "QUORATE_BACKUP_HISTORY",
-    `Using revision ${revision} of the newest history, ${history}. To use that revision of an ` +
-      `earlier history, set \`history\` to one of: ${describeHistories(parts, others)}`,
-  );
 }
 
 function ambiguous(

@@ -30,8 +30,8 @@ export class PartStorage {
     placement: Pick<PartMetadata, "history" | "madeAtMs" | "after" | "stateHash">,
     onProgress?: (bytes: number, about: number) => void,
   ): Promise<ArchivedPart> {
-    const { fromRevision, revision, mark } = part;
-    const metadata = { ...placement, store: this.#store, fromRevision, revision, mark };
+    const { fromRevision, revision, mark, storeId } = part;
+    const metadata = { ...placement, store: this.#store, storeId, fromRevision, revision, mark };
     const progress = { isStarted: false, bytes: 0 };
     async function* counted(): AsyncGenerator<Uint8Array> {
       progress.isStarted = true;
@@ -83,7 +83,7 @@ export class PartStorage {
     }
     const { madeAtMs } = last;
     const placement = { history: last.history, madeAtMs, after: undefined, stateHash };
-    return this.put(exportBackup(store, 0), placement);
+    return this.put(exportBackup(store, 0, store.storeId), placement);
   }
 }
 

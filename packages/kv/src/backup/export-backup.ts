@@ -10,11 +10,15 @@ import { BLOCK, MAX_BLOCK_BYTES } from "../store/snapshot-format.ts";
 import { StateHash } from "../store/state-hash.ts";
 import type { Standing, Store } from "../store/store.ts";
 import { block, many } from "../store/write-blocks.ts";
-import { BACKUP_MAGIC, BACKUP_VERSION } from "./backup-format.ts";
+import { BACKUP_MAGIC, BACKUP_VERSION, VERSION_WITHOUT_ID } from "./backup-format.ts";
 import { type StateHashes, stateHashesOf } from "./live-hash.ts";
 
 /** One part of a backup, in chunks of about 128 KiB. Iterate it once, to its end. */
 export interface BackupPart extends AsyncIterable<Uint8Array> {
+  /** The store's ID. Undefined from a node of 0.3.0, or a `KvStateMachine` that was not restored. */
+  readonly storeId?: string | undefined;
+  /** Whether the exporting node encrypts its files. The part itself is not encrypted. */
+  readonly isStoreEncrypted?: boolean | undefined;
   /** The first revision in the part, or 0 if it contains the whole store. */
   readonly fromRevision: number;
   /** The last revision in the part. The next part starts after it. */
@@ -50,7 +54,11 @@ interface CapturedState {
  *
  * @throws {KvError} `invalid-option`, `compacted`, `future-revision`.
  */
-export function exportBackup(store: Store, fromRevision: number): BackupPart {
+export function exportBackup(
+  store: Store,
+  fromRevision: number,
+  storeId: string | undefined,
+): BackupPart {
   validate.argument("revision", fromRevision, is.integer({ min: 0 }));
   const { revision, compactRevision } = store;
   if (fromRevision > 0 && fromRevision < compactRevision) {
@@ -66,11 +74,12 @@ export function exportBackup(store: Store, fromRevision: number): BackupPart {
   const captured = {
     view: store.engine.view(),
     leases: store.leases.all(),
-    standing: store.standing,
+    standing: { ...store.standing, storeId },
   };
   const chunks = blocks(captured, fromRevision);
   const keys = store.reads.size;
   return {
+    storeId,
     fromRevision,
     revision,
     aboutBytes: fromRevision === 0 ? store.bytes : 0,
@@ -112,12 +121,13 @@ async function* blocks(captured: CapturedState, fromRevision: number): AsyncGene
     yield block(writer, () => {
       writer.byte(BLOCK.header);
       writer.byteString(BACKUP_MAGIC);
-      writer.byte(BACKUP_VERSION);
+      writer.byte(standing.storeId ? BACKUP_VERSION : VERSION_WITHOUT_ID);
       const { revision, compactRevision, sweptRevision, isFull } = standing;
       for (const number of [fromRevision, revision, compactRevision, sweptRevision]) {
         writer.varint(number);
       }
       writer.byte(isFull ? 1 : 0);
+      if (standing.storeId) writer.byteString(standing.storeId);
     });
     yield* many(writer, BLOCK.leases, leases, ({ id, ttlSeconds }) => {
       writer.varint(id);

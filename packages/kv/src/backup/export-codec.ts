@@ -10,8 +10,8 @@ import type { StateHashes } from "./live-hash.ts";
  * request, the node sends an `ExportResponse`, and the part follows in frames, the last of which is
  * empty.
  *
- * Before a `part` response, the node sends any number of `hashing` responses to show progress, and
- * then a `hashes` response.
+ * Before a `part` response, the node sends any number of `hashing` responses to show progress, then
+ * a `hashes` response, and a `store` response unless the client runs 0.3.0.
  */
 export interface ExportRequest {
   readonly fromRevision: number;
@@ -20,7 +20,11 @@ export interface ExportRequest {
 
 /** The node's response: the metadata of the part that follows, or the reason why none does. */
 export type ExportResponse =
-  | ({ readonly kind: "part" } & Omit<BackupPart, typeof Symbol.asyncIterator | "stateHashes">)
+  | ({ readonly kind: "part" } & Pick<
+      BackupPart,
+      "fromRevision" | "revision" | "aboutBytes" | "mark" | "after"
+    >)
+  | ({ readonly kind: "store" } & Pick<BackupPart, "storeId" | "isStoreEncrypted">)
   | { readonly kind: "hashing" }
   | ({ readonly kind: "hashes" } & StateHashes)
   /** This node cannot serve a linearizable read now. Another node may. */
@@ -32,7 +36,7 @@ export type ExportResponse =
     };
 
 /** The positions are sent, so add new kinds at the end. */
-const RESPONSE_KINDS = ["part", "unreadable", "refused", "hashing", "hashes"] as const;
+const RESPONSE_KINDS = ["part", "unreadable", "refused", "hashing", "hashes", "store"] as const;
 const MAX_BYTES = 4_096;
 const writer = new ByteWriter(MAX_BYTES, "request-too-large");
 
@@ -65,6 +69,9 @@ export function encodeExportResponse(response: ExportResponse): Uint8Array {
     } else if (response.kind === "hashes") {
       writer.byteString(response.start ?? "");
       writer.byteString(response.end ?? "");
+    } else if (response.kind === "store") {
+      writer.byteString(response.storeId ?? "");
+      writer.byte(response.isStoreEncrypted ? 1 : 0);
     } else if (response.kind === "refused") {
       writer.byte(COMMAND_ERROR_CODES.indexOf(response.code));
       writer.varint(response.compactRevision);
@@ -88,10 +95,16 @@ function readResponse(reader: ByteReader): ExportResponse {
       const revision = reader.varint();
       const aboutBytes = reader.varint();
       const mark = reader.byteString();
-      return { kind, fromRevision, revision, aboutBytes, mark, after: optionalHash(reader) };
+      return { kind, fromRevision, revision, aboutBytes, mark, after: optionalString(reader) };
     }
     case "hashes":
-      return { kind, start: optionalHash(reader), end: optionalHash(reader) };
+      return { kind, start: optionalString(reader), end: optionalString(reader) };
+    case "store":
+      return {
+        kind,
+        storeId: optionalString(reader),
+        isStoreEncrypted: reader.oneOf([false, true]),
+      };
     case "hashing":
     case "unreadable":
       return { kind };
@@ -100,7 +113,6 @@ function readResponse(reader: ByteReader): ExportResponse {
   }
 }
 
-function optionalHash(reader: ByteReader): string | undefined {
-  const hash = reader.byteString();
-  return hash === "" ? undefined : hash;
+function optionalString(reader: ByteReader): string | undefined {
+  return reader.byteString() || undefined;
 }

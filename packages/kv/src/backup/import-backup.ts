@@ -21,6 +21,8 @@ export interface ImportOptions {
    * @default true
    */
   readonly keepHistory?: boolean;
+  /** The store ID for parts that have none. `Archive.restore` passes the archive's. @internal */
+  readonly storeId?: string;
 }
 
 /** The TTL of a lease that no part lists, because it was granted and revoked between two parts. */
@@ -28,6 +30,7 @@ const SHORT_LEASE_SECONDS = 60;
 export const IMPORT_RULES: OptionRules<ImportOptions> = {
   revision: is.integer({ min: 0 }),
   keepHistory: is.boolean,
+  storeId: is.nonEmptyString,
 };
 const PARTS: Rule = is.arrayOf(is.object("an async iterable of byte chunks"));
 
@@ -40,12 +43,14 @@ const PARTS: Rule = is.arrayOf(is.object("an async iterable of byte chunks"));
 export async function importBackup(
   engine: StoreEngine,
   parts: readonly AsyncIterable<Uint8Array>[],
-  { revision, keepHistory = true }: ImportOptions = {},
+  { revision, keepHistory = true, storeId }: ImportOptions = {},
 ): Promise<Store> {
   validate.argument("parts", parts, PARTS);
   const readers = new PartReaders(parts);
   try {
-    return await buildStore(engine, readers, revision, keepHistory);
+    const store = await buildStore(engine, readers, revision, keepHistory);
+    store.identify(store.storeId ?? storeId, 0);
+    return store;
   } catch (error) {
     if (error instanceof KvError && error.code === "malformed") {
       throw new KvError("corrupt", `the backup is corrupt: ${error.message}`);
@@ -121,6 +126,7 @@ async function buildStore(
     const reader = await readers.open(index);
     requireNext(reader, next);
     next = reader.header.revision + 1;
+    store.identify(reader.header.storeId ?? store.storeId, 0);
     for await (const { kind, payload } of reader.versions()) {
       engine.batch(() => {
         while (payload.remaining > 0) loadEntry(store, reader, kind, readEntry(payload), isCut);

@@ -6,7 +6,7 @@ import { readBlocks } from "../store/read-blocks.ts";
 import { BLOCK } from "../store/snapshot-format.ts";
 import { StateHash } from "../store/state-hash.ts";
 import type { Standing } from "../store/store.ts";
-import { BACKUP_MAGIC, BACKUP_VERSION } from "./backup-format.ts";
+import { BACKUP_MAGIC, BACKUP_VERSION, VERSION_WITHOUT_ID } from "./backup-format.ts";
 
 interface PartHeader extends Standing {
   readonly fromRevision: number;
@@ -106,10 +106,10 @@ function readHeader(payload: ByteReader): PartHeader {
   if (payload.byteString() !== BACKUP_MAGIC)
     throw corrupt("the header does not identify a kv backup");
   const version = payload.byte();
-  if (version !== BACKUP_VERSION) {
+  if (version !== BACKUP_VERSION && version !== VERSION_WITHOUT_ID) {
     throw new KvError(
       "unsupported-version",
-      `unsupported backup version ${version}; expected ${BACKUP_VERSION}`,
+      `unsupported backup version ${version}; expected ${VERSION_WITHOUT_ID} or ${BACKUP_VERSION}`,
     );
   }
   const fromRevision = payload.varint();
@@ -117,8 +117,9 @@ function readHeader(payload: ByteReader): PartHeader {
   const compactRevision = payload.varint();
   const sweptRevision = payload.varint();
   const isFull = payload.oneOf([false, true]);
+  const storeId = version === BACKUP_VERSION ? payload.byteString() : undefined;
   payload.end();
-  return { fromRevision, revision, compactRevision, sweptRevision, isFull };
+  return { fromRevision, revision, compactRevision, sweptRevision, isFull, storeId };
 }
 
 function corrupt(reason: string): KvError {

@@ -5,7 +5,8 @@ import type { Transport, TransportStream, Unsubscribe } from "@quorate/transport
 import { commandErrorCode, KvError } from "../kv-error.ts";
 import type { KvStateMachine } from "../kv-state-machine.ts";
 import { addFrame, readFrames } from "../protocol/frames.ts";
-import { exportsOf } from "../protocol/store-protocol.ts";
+import { identityOf, storeIdOf } from "../protocol/store-identity.ts";
+import { exportsOf, exportsWithoutIdOf } from "../protocol/store-protocol.ts";
 import type { BackupPart } from "./export-backup.ts";
 import {
   decodeExportRequest,
@@ -23,15 +24,17 @@ export function serveExports(
   protocol: string,
   clock: Clock,
 ): Unsubscribe {
+  const serve = async (stream: TransportStream, describesStore: boolean): Promise<void> => {
+    for await (const frame of readFrames(stream)) {
+      const part = await exportPart(log, decodeExportRequest(frame), describesStore);
+      if ("kind" in part) await writeFrame(stream, encodeExportResponse(part));
+      else await sendPart(stream, part, clock);
+      return stream.end();
+    }
+  };
   const subscriptions = [
-    transport.onStream(exportsOf(protocol), async (_from, stream) => {
-      for await (const frame of readFrames(stream)) {
-        const part = await exportPart(log, decodeExportRequest(frame));
-        if ("kind" in part) await writeFrame(stream, encodeExportResponse(part));
-        else await sendPart(stream, part, clock);
-        return stream.end();
-      }
-    }),
+    transport.onStream(exportsOf(protocol), (_from, stream) => serve(stream, true)),
+    transport.onStream(exportsWithoutIdOf(protocol), (_from, stream) => serve(stream, false)),
     transport.onStream(`${protocol}/export`, (from, stream) =>
       stream.reset(unsupportedRelease(`client "${from}"`)),
     ),
@@ -45,9 +48,14 @@ export function serveExports(
 async function exportPart(
   log: ReplicatedLog<KvStateMachine>,
   { fromRevision, timeoutMs }: ExportRequest,
+  describesStore: boolean,
 ): Promise<BackupPart | Rejection> {
   try {
-    const exported = (): BackupPart => log.machine.exportFrom(fromRevision);
+    const exported = (): BackupPart => {
+      if (!describesStore) return log.machine.exportAs(undefined, fromRevision);
+      const part = log.machine.exportAs(storeIdOf(identityOf(log)), fromRevision);
+      return { ...part, isStoreEncrypted: log.isEncrypted ?? false };
+    };
     return (await log.read(exported, { timeoutMs })).value;
   } catch (error) {
     const code = commandErrorCode(error);
@@ -66,6 +74,9 @@ async function sendPart(stream: TransportStream, part: BackupPart, clock: Clock)
   for await (const chunk of part) {
     if (!hasResponded) {
       await sendHashes(stream, part, clock);
+      if (part.isStoreEncrypted !== undefined) {
+        await writeFrame(stream, encodeExportResponse({ kind: "store", ...part }));
+      }
       await writeFrame(stream, encodeExportResponse({ kind: "part", ...part }));
     }
     hasResponded = true;

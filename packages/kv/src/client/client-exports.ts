@@ -1,12 +1,16 @@
 import { Backoff, type Clock, pause, type Random, type Timer } from "@quorate/runtime";
 import { unsupportedRelease } from "@quorate/runtime/internal";
-import { type NodeId, type Transport, TransportError } from "@quorate/transport";
+import {
+  type NodeId,
+  type Transport,
+  TransportError,
+  type TransportStream,
+} from "@quorate/transport";
 import type { BackupPart } from "../backup/export-backup.ts";
 import { decodeExportResponse, encodeExportRequest } from "../backup/export-codec.ts";
-import type { StateHashes } from "../backup/live-hash.ts";
 import { KvError } from "../kv-error.ts";
 import { addFrame, readFrames } from "../protocol/frames.ts";
-import { exportsOf, protocolOf } from "../protocol/store-protocol.ts";
+import { exportsOf, exportsWithoutIdOf, protocolOf } from "../protocol/store-protocol.ts";
 import { type CallOptions, RETRY_BACKOFF, type ValidatedClientOptions } from "./client-options.ts";
 import { type SetSilenceTimer, silenceTimers } from "./stream-silence.ts";
 
@@ -26,7 +30,7 @@ export class ClientExports {
     stopping: AbortSignal,
   ) {
     this.#options = options;
-    this.#protocol = exportsOf(protocolOf(options.store));
+    this.#protocol = protocolOf(options.store);
     this.#transport = dependencies.transport;
     this.#clock = dependencies.clock;
     this.#random = dependencies.random;
@@ -64,6 +68,20 @@ export class ClientExports {
     }
   }
 
+  async #open(node: NodeId, signal: AbortSignal): Promise<TransportStream> {
+    let cause: TransportError | undefined;
+    for (const protocol of [exportsOf(this.#protocol), exportsWithoutIdOf(this.#protocol)]) {
+      try {
+        return await this.#transport.openStream(node, protocol, { signal });
+      } catch (error) {
+        if (!(error instanceof TransportError && error.code === "no-handler")) throw error;
+        cause ??= error;
+      }
+    }
+    const release = unsupportedRelease(`node "${node}"`);
+    throw new Error(`${cause!.message}; if it serves this store, ${release}`, { cause });
+  }
+
   /** Returns the part, a `KvError` if the store rejects the export, or another error to retry. */
   async #request(
     node: NodeId,
@@ -96,13 +114,7 @@ export class ClientExports {
     };
     try {
       const { signal } = controller;
-      const stream = await withTimeout(() =>
-        this.#transport.openStream(node, this.#protocol, { signal }).catch((error: unknown) => {
-          if (!(error instanceof TransportError && error.code === "no-handler")) throw error;
-          const reason = `${error.message}; if it serves this store, ${unsupportedRelease(`node "${node}"`)}`;
-          throw new Error(reason, { cause: error });
-        }),
-      );
+      const stream = await withTimeout(() => this.#open(node, signal));
       const request: Uint8Array[] = [];
       addFrame(request, encodeExportRequest({ fromRevision, timeoutMs }));
       await stream.write(Buffer.concat(request));
@@ -113,14 +125,17 @@ export class ClientExports {
         throw new TransportError("stream-reset", `${node} ended the stream too early`);
       };
       let reply = decodeExportResponse(await next());
-      let hashes: StateHashes | undefined;
-      while (reply.kind === "hashing" || reply.kind === "hashes") {
-        if (reply.kind === "hashes") hashes = { start: reply.start, end: reply.end };
+      let extras: Pick<BackupPart, "storeId" | "isStoreEncrypted" | "stateHashes"> = {};
+      while (reply.kind === "hashing" || reply.kind === "hashes" || reply.kind === "store") {
+        if (reply.kind === "store") extras = { ...extras, ...reply };
+        if (reply.kind === "hashes") {
+          const hashes = { start: reply.start, end: reply.end };
+          extras = { ...extras, stateHashes: () => Promise.resolve(hashes) };
+        }
         reply = decodeExportResponse(await next());
       }
       if (reply.kind === "part") {
-        const part = { ...reply, [Symbol.asyncIterator]: () => chunks(next, release) };
-        return hashes ? { ...part, stateHashes: () => Promise.resolve(hashes) } : part;
+        return { ...extras, ...reply, [Symbol.asyncIterator]: () => chunks(next, release) };
       }
       release();
       if (reply.kind === "unreadable") return new Error(`${node} is not up to date`);

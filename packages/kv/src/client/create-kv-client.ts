@@ -12,7 +12,7 @@ import { ENVIRONMENT_RULES } from "../environment-rules.ts";
 import { commandErrorCode, validate } from "../kv-error.ts";
 import type { Lease } from "../lease/lease-table.ts";
 import { type KvMachineOptions, MACHINE_OPTION_RULES } from "../machine-options.ts";
-import type { Command, Delete, Load, Range, Transaction } from "../operation.ts";
+import type { Command, Delete, Range, Transaction } from "../operation.ts";
 import type {
   AdvanceRevisionResult,
   CommandResult,
@@ -21,7 +21,6 @@ import type {
   DeleteResult,
   DisarmResult,
   KeyValue,
-  LoadResult,
   PutResult,
   RangeResult,
   RevokeLeaseResult,
@@ -59,7 +58,7 @@ import {
 import { ClientExports } from "./client-exports.ts";
 import { ClientSessions } from "./client-sessions.ts";
 import { expected } from "./expected.ts";
-import { importParts, type RestoreOptions } from "./import-parts.ts";
+import { importParts, type RestoreOptions, type RestoreTarget } from "./import-parts.ts";
 import type {
   DeleteOptions,
   ExtendedKvClient,
@@ -102,7 +101,7 @@ const DEPENDENCY_RULES: OptionRules<KvClientDependencies> = {
   transport: required(is.transport("request", "openStream")),
 };
 /** Leaves room for further writes within the 48 bits that LMDB keys have for a revision. */
-const ADVANCED_REVISION = is.integer({ min: 0, max: 2 ** 46 });
+const ADVANCED_REVISION = is.integer({ min: 0, max: 3 * 2 ** 46 });
 
 /**
  * Creates a client for a store that `serveKv` serves.
@@ -175,6 +174,10 @@ class RetryingKvClient implements ExtendedKvClient {
 
   get storeId(): string | undefined {
     return this.#store.id;
+  }
+
+  get history(): string | undefined {
+    return this.#store.history;
   }
 
   put(key: BytesLike, value: BytesLike, options?: PutOptions): Promise<WriteOutcome<PutResult>> {
@@ -305,6 +308,10 @@ class RetryingKvClient implements ExtendedKvClient {
     return this.#write({ ...checked, kind: "configure" }, call);
   }
 
+  adoptStoreId(storeId: string, options: CallOptions = {}): Promise<WriteOutcome<unknown>> {
+    return this.#write({ kind: "advance-revision", revision: 0, storeId }, options);
+  }
+
   holdWrites(holdMs: number): void {
     const { nodes, store, attemptTimeoutMs: timeoutMs } = this.#options;
     const protocol = holdsOf(protocolOf(store));
@@ -323,9 +330,14 @@ class RetryingKvClient implements ExtendedKvClient {
     parts: readonly AsyncIterable<Uint8Array>[],
     options?: RestoreOptions,
   ): Promise<number> {
-    const write = (piece: Load): Promise<WriteOutcome<LoadResult>> =>
-      this.#write(piece, { timeoutMs: RESTORE_TIMEOUT_MS });
-    return importParts(write, parts, options);
+    const call = { timeoutMs: RESTORE_TIMEOUT_MS };
+    const target: RestoreTarget = {
+      settings: () => this.#write({ kind: "configure" }, call),
+      load: (piece) => this.#write(piece, call),
+      adoptStoreId: (storeId) => this.adoptStoreId(storeId, call),
+      clock: this.#clock,
+    };
+    return importParts(target, parts, options);
   }
 
   async disarm(options?: CallOptions): Promise<WriteOutcome<DisarmResult>> {

@@ -1,4 +1,5 @@
 import type { CommittedOutcome } from "@quorate/replication";
+import type { Clock } from "@quorate/runtime";
 import { markMaybeApplied } from "@quorate/runtime/errors/internal";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { importBackup, type ImportOptions } from "../backup/import-backup.ts";
@@ -6,8 +7,9 @@ import { MemoryEngine } from "../engine/memory-engine.ts";
 import type { Entry } from "../history/entry.ts";
 import { KvError, validate } from "../kv-error.ts";
 import { MAX_REQUEST_BYTES } from "../limits.ts";
+import { nextRevision } from "../next-revision.ts";
 import type { Load } from "../operation.ts";
-import type { KeyValue, LoadResult } from "../operation-result.ts";
+import type { ConfigureResult, KeyValue, LoadResult } from "../operation-result.ts";
 import { sizeOf } from "../store/store.ts";
 import type { WriteOutcome } from "./write-outcome.ts";
 
@@ -18,18 +20,15 @@ const PIECE_BYTES = MAX_REQUEST_BYTES / 2;
 /** Maximum leases in one write. */
 const LEASES_PER_WRITE = 10_000;
 
-/** More revisions than the original can have used since its backup: 11 days at 1,000 per second. */
-export const SKIPPED_REVISIONS = 1_000_000_000;
-
 /** Options for `KvClient.importFrom`. */
-export interface RestoreOptions extends Pick<ImportOptions, "revision"> {
+export interface RestoreOptions extends Pick<ImportOptions, "revision" | "storeId"> {
   /**
-   * Revisions to skip after the backup's, so that the store reissues none that the original used
-   * later. `Archive.restore` counts them from the highest revision in the archive.
-   *
-   * @default 1_000_000_000
+   * The least number of revisions to skip after the backup's. The store continues at a revision
+   * derived from the clock if that is higher, so that it reissues none. With 0, it skips none.
    */
   readonly skipRevisions?: number;
+  /** The highest revision in the archive, which the store continues above. @internal */
+  readonly highestRevision?: number;
   /** Called after each write with the bytes restored so far and the total. */
   readonly onProgress?: (bytes: number, all: number) => void;
 }
@@ -37,22 +36,33 @@ export interface RestoreOptions extends Pick<ImportOptions, "revision"> {
 const RULES: OptionRules<RestoreOptions> = {
   revision: is.integer({ min: 0 }),
   skipRevisions: is.integer({ min: 0, max: 2 ** 46 }),
+  storeId: is.nonEmptyString,
+  highestRevision: is.integer({ min: 0 }),
   onProgress: is.function,
 };
 const PARTS = is.arrayOf(is.object("a backup part"));
 
 type Piece = Omit<Load<Uint8Array>, "kind" | "revision">;
 
+/** The store that is restored. */
+export interface RestoreTarget {
+  readonly clock: Clock;
+  settings(): Promise<WriteOutcome<ConfigureResult>>;
+  load(piece: Load<Uint8Array>): Promise<WriteOutcome<LoadResult>>;
+  adoptStoreId(storeId: string): Promise<WriteOutcome<unknown>>;
+}
+
 /** Restores a backup through the log, and returns the store's new revision. */
 export async function importParts(
-  write: (piece: Load<Uint8Array>) => Promise<WriteOutcome<LoadResult>>,
+  target: RestoreTarget,
   parts: readonly AsyncIterable<Uint8Array>[],
   restoreOptions: RestoreOptions | undefined,
 ): Promise<number> {
   validate.argument("parts", parts, PARTS);
   const {
     onProgress,
-    skipRevisions = SKIPPED_REVISIONS,
+    skipRevisions,
+    highestRevision = 0,
     ...options
   } = validate.options("importFrom", restoreOptions, RULES);
   // The whole backup is read and verified before anything is written.
@@ -60,13 +70,16 @@ export async function importParts(
     ...options,
     keepHistory: false,
   });
-  const revision = backup.revision + skipRevisions + 1;
+  const least = backup.revision + (skipRevisions ?? 0) + 1;
+  const next = nextRevision(Math.max(backup.revision, highestRevision), target.clock.wallTime());
+  const revision = skipRevisions === 0 ? least : Math.max(least, next);
   const entries = backup.reads.range("\0", "\0");
+  await requireQuota(target, entries);
   const total = bytesOf(entries);
   let done = 0;
   let hasWritten = false;
   const load = async (piece: Piece): Promise<void> => {
-    const outcome = await write({ kind: "load", revision, ...piece });
+    const outcome = await target.load({ kind: "load", revision, ...piece });
     if (outcome.kind !== "committed")
       throw hasWritten ? markMaybeApplied(restoreError(outcome)) : restoreError(outcome);
     hasWritten = true;
@@ -89,7 +102,26 @@ export async function importParts(
     if (writing.size >= MAX_CONCURRENT_WRITES) await Promise.race(writing);
   }
   await Promise.all(writing);
+  // The ID comes last, so that an archive rejects the backup of a store that is partly restored.
+  const adopted =
+    backup.storeId === undefined ? undefined : await target.adoptStoreId(backup.storeId);
+  // A cluster with a node of 0.3.0 cannot record an ID, and keeps its own.
+  if (adopted && adopted.kind !== "committed" && adopted.reason !== "unsupported-version") {
+    throw markMaybeApplied(restoreError(adopted));
+  }
   return revision;
+}
+
+async function requireQuota(target: RestoreTarget, entries: readonly Entry[]): Promise<void> {
+  const outcome = await target.settings();
+  if (outcome.kind !== "committed") throw restoreError(outcome);
+  const { quotaBytes } = outcome.result;
+  const bytes = entries.reduce((sum, entry) => sum + sizeOf(entry), 0);
+  if (bytes <= quotaBytes) return;
+  const message =
+    `the backup needs ${bytes} bytes, but the store's quotaBytes is ${quotaBytes}. Nothing was ` +
+    "restored: raise the quota with configure({ quotaBytes }), and restore again";
+  throw new KvError("no-space", message);
 }
 
 function bytesOf(entries: readonly (Entry | KeyValue)[]): number {

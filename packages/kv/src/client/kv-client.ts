@@ -131,12 +131,13 @@ export interface KvClient extends AsyncDisposable {
   /**
    * Restores a backup, given as a full part followed by its incremental parts. The store must never
    * have been written to, and no other client may write during the restore. Keys keep their
-   * revisions and versions, and leases keep their IDs. History is not restored. If the restore
+   * revisions and versions, leases keep their IDs, and the store gets the backup's ID.
+   * The history of keys is not restored. If the restore
    * fails partway, start again with an empty store.
    *
-   * @returns The store's revision, which is the backup's revision plus `skipRevisions` plus one.
+   * @returns The store's revision, which is above all that it has issued. See `skipRevisions`.
    * @throws {KvError} Before anything is written: `truncated`, `corrupt`, `wrong-part`,
-   *   `unsupported-version`, `compacted`, `future-revision`. Later: `unknown`, or a
+   *   `unsupported-version`, `compacted`, `future-revision`, `no-space`. Later: `unknown`, or a
    *   `WriteRejection` such as `not-empty`.
    */
   importFrom(
@@ -161,11 +162,16 @@ export interface KvClient extends AsyncDisposable {
  */
 export interface ExtendedKvClient extends KvClient {
   /**
-   * An opaque ID of the store that replied most recently. It changes when the store is wiped,
-   * restored or recovered, and once when an upgraded cluster first gets an ID. Undefined until a
-   * node has reported one.
+   * The ID of the store that replied most recently. Backups and restores carry it, so it changes
+   * only if the store is wiped or replaced by another. Undefined until a node has reported one.
    */
   readonly storeId: string | undefined;
+  /**
+   * An opaque name of the store's current history. It changes when the store is wiped, restored or
+   * recovered, and once when an upgraded cluster first gets an ID. Undefined until a node has
+   * reported one.
+   */
+  readonly history: string | undefined;
   metrics(): KvClientMetrics;
   /**
    * Returns a key's value decoded as UTF-8, or undefined if the key does not exist.
@@ -188,7 +194,7 @@ export interface ExtendedKvClient extends KvClient {
    */
   cache(prefix: BytesLike, options?: CacheOptions): Promise<KvCache>;
   /**
-   * Raises the store's revision to at least `revision` (up to 2^46), so that fencing tokens continue
+   * Raises the store's revision to at least `revision` (up to 3 * 2^46), so that fencing tokens continue
    * above those of a store that this one replaces. Earlier history is compacted. Every node must
    * run a release that has this method.
    */
@@ -204,6 +210,12 @@ export interface ExtendedKvClient extends KvClient {
     settings: KvMachineOptions,
     options?: CallOptions,
   ): Promise<WriteOutcome<ConfigureResult>>;
+  /**
+   * Gives the store the ID of a backup whose keys were copied into it.
+   *
+   * @internal
+   */
+  adoptStoreId(storeId: string, options?: CallOptions): Promise<WriteOutcome<unknown>>;
   /**
    * Requests all nodes to delay writes for `holdMs`, or with 0 to resume them. Best effort.
    *

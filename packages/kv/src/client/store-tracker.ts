@@ -1,8 +1,8 @@
 import { Listeners } from "@quorate/runtime/internal";
-import type { StoreIdentity } from "../protocol/store-identity.ts";
+import { type StoreIdentity, storeIdOf } from "../protocol/store-identity.ts";
 
-/** Whether two values of `storeId` are of one store, which may have got its first ID in between. */
-export function isSameStore(earlier: string, later: string): boolean {
+/** Whether two values of `history` are the same, whose log may have got its first ID in between. */
+export function isSameHistory(earlier: string, later: string): boolean {
   return earlier.startsWith("/") ? later.endsWith(earlier) : later === earlier;
 }
 
@@ -12,12 +12,18 @@ export class StoreTracker {
   #clusterId = "";
   #era: number | undefined;
   #id: string | undefined;
+  #history: string | undefined;
   #generation = 0;
   #revision = 0;
 
   /** See `ExtendedKvClient.storeId`. */
   get id(): string | undefined {
     return this.#id;
+  }
+
+  /** See `ExtendedKvClient.history`. */
+  get history(): string | undefined {
+    return this.#history;
   }
 
   /** The number of replacements seen so far. */
@@ -34,8 +40,10 @@ export class StoreTracker {
     return this.#replaced.add(listener);
   }
 
-  observe({ clusterId, era, revision }: StoreIdentity): void {
+  observe(identity: StoreIdentity): void {
+    const { clusterId, era, revision } = identity;
     this.#revision = revision;
+    this.#id = storeIdOf(identity);
     if (era === this.#era && (clusterId === "" || clusterId === this.#clusterId)) return;
     // An upgraded cluster gets its ID while it runs, so a missing ID matches any other.
     const isOtherCluster =
@@ -43,7 +51,7 @@ export class StoreTracker {
     const isOtherEra = this.#era !== undefined && era !== this.#era;
     this.#clusterId = clusterId;
     this.#era = era;
-    this.#id = `${clusterId}/${era}`;
+    this.#history = `${clusterId}/${era}`;
     if (!isOtherCluster && !isOtherEra) return;
     this.#generation++;
     this.#replaced.emit();

@@ -6,12 +6,14 @@ import type {
   DecodedRange,
   DecodedTransaction,
 } from "../operation.ts";
-import { type ByteReader, malformed, versionedReader } from "./byte-reader.ts";
+import { ByteReader, malformed, versionedReader } from "./byte-reader.ts";
 import { readEntry } from "./decode-result.ts";
 import { checkDepth } from "./encode-operation.ts";
 import {
   COMPARE_TARGETS,
   FLAGS,
+  IDENTITY_ENTRY,
+  isIdentityEntry,
   type Kind,
   KINDS,
   RELATIONS,
@@ -25,7 +27,11 @@ import {
  * nested too deeply to be valid.
  */
 export function decodeCommand(bytes: Uint8Array): DecodedCommand {
-  return decode(bytes, false);
+  if (!isIdentityEntry(bytes)) return decode(bytes, false);
+  const reader = new ByteReader(bytes.subarray(IDENTITY_ENTRY.length));
+  const fields = { revision: reader.varint(), era: reader.varint(), storeId: reader.byteString() };
+  reader.end();
+  return { kind: "advance-revision", ...fields };
 }
 
 /** Same as `decodeCommand`, for a read that bypasses the log. Its ranges may have `QUERY_FLAGS`. */

@@ -2,12 +2,21 @@ import { describeValue, is } from "@quorate/runtime/options/internal";
 import { BYTES_LIKE_RULE, type BytesLike } from "../byte-string.ts";
 import { KvError, validate } from "../kv-error.ts";
 import { MAX_ENTRY_BYTES, MAX_OPERATIONS, MAX_REQUEST_BYTES } from "../limits.ts";
-import type { Command, Compare, Load, Operation, Put, Range } from "../operation.ts";
+import type {
+  AdvanceRevision,
+  Command,
+  Compare,
+  Load,
+  Operation,
+  Put,
+  Range,
+} from "../operation.ts";
 import { ByteWriter } from "./byte-writer.ts";
 import {
   CODEC_VERSION,
   COMPARE_TARGETS,
   FLAGS,
+  IDENTITY_ENTRY,
   KINDS,
   RELATIONS,
   SETTING_NAMES,
@@ -35,12 +44,24 @@ export function encodeQuery(read: Operation): Uint8Array {
 
 function encode(command: Command, isQuery: boolean): Uint8Array {
   validate.argument("command.kind", command?.kind, COMMAND_KIND_RULE);
+  if (command.kind === "advance-revision" && (command.storeId || command.era)) {
+    return encodeIdentityEntry(command);
+  }
   const bytes = writer.message(() => {
     writer.byte(CODEC_VERSION);
     writeCommand(command, isQuery);
   });
   checkLength(bytes);
   return bytes;
+}
+
+function encodeIdentityEntry({ revision, storeId = "", era = 0 }: AdvanceRevision): Uint8Array {
+  const fields = writer.message(() => {
+    writer.varint(checked("revision", revision));
+    writer.varint(checked("era", era));
+    writer.byteString(storeId);
+  });
+  return Buffer.concat([IDENTITY_ENTRY, fields]);
 }
 
 const LOAD = KINDS.indexOf("load");

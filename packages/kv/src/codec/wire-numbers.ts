@@ -20,6 +20,13 @@ export const KINDS = [
 ] as const;
 export type Kind = (typeof KINDS)[number];
 
+/** Starts an `advance-revision` that has a store ID or an era. See `NEWER_ENTRY`. */
+export const IDENTITY_ENTRY: Buffer = Buffer.from("\xFFQKV\x05\x08identity", "latin1");
+
+export function isIdentityEntry(entry: Uint8Array): boolean {
+  return entry[0] === 0xff && IDENTITY_ENTRY.equals(entry.subarray(0, IDENTITY_ENTRY.length));
+}
+
 /** The fields of `configure` and of its result, in their order on the wire. */
 export const SETTING_NAMES = ["quotaBytes", "keepRevisions", "minLeaseTtlSeconds"] as const;
 

@@ -7,6 +7,7 @@ import { directoryObjects } from "../archive/directory-objects.ts";
 import { createKvClient } from "../client/create-kv-client.ts";
 import { KvError, validate } from "../kv-error.ts";
 import type { KvStateMachine } from "../kv-state-machine.ts";
+import { identityOf, storeIdOf } from "../protocol/store-identity.ts";
 
 /** Time to wait for a leader, and for this node to catch up with it. */
 const READ_TIMEOUT_MS = 10_000;
@@ -19,7 +20,7 @@ export async function backUpNode(
 ): Promise<void> {
   validate.argument("path", path, is.nonEmptyString);
   async function* chunks(): AsyncGenerator<Uint8Array> {
-    yield* await read(member, (machine) => machine.exportFrom(0));
+    yield* await read(member, (machine) => machine.exportAs(storeIdOf(identityOf(member.log)), 0));
   }
   await createFile(fileSystem, path, chunks(), random);
 }

@@ -22,5 +22,10 @@ export function protocolOf(store: string | undefined): string {
 
 /** Returns the protocol name for a store's backup exports. */
 export function exportsOf(protocol: string): string {
+  return `${protocol}/export3`;
+}
+
+/** Returns the protocol name of 0.3.0's exports, which do not describe their store. */
+export function exportsWithoutIdOf(protocol: string): string {
   return `${protocol}/export2`;
 }

@@ -4,6 +4,7 @@ import { drawLeaseId } from "../lease/draw-lease-id.ts";
 import { MAX_LEASE_TTL_SECONDS } from "../limits.ts";
 import type { StoreSettings } from "../machine-options.ts";
 import type {
+  AdvanceRevisionResult,
   CommandResult,
   CompactResult,
   ConfigureResult,
@@ -12,6 +13,7 @@ import type {
   RevokeLeaseResult,
 } from "../operation-result.ts";
 import type {
+  AdvanceRevision,
   Compact,
   Configure,
   DecodedCommand,
@@ -45,8 +47,7 @@ export function executeCommand(
     case "compact":
       return compact(store, command);
     case "advance-revision":
-      if (command.revision > store.revision) store.advanceTo(command.revision);
-      return { kind: "advance-revision", revision: store.revision };
+      return advance(store, command);
     case "grant-lease":
       return grant(store, command, context);
     case "revoke-lease":
@@ -87,6 +88,13 @@ function compact(store: Store, { revision: upTo }: Compact): CompactResult {
   }
   store.compact(upTo);
   return { kind: "compact", revision };
+}
+
+function advance(store: Store, { revision, storeId, era }: AdvanceRevision): AdvanceRevisionResult {
+  const isRepeated = era !== undefined && era > 0 && era <= store.era;
+  if (revision > store.revision && !isRepeated) store.advanceTo(revision);
+  store.identify(storeId || store.storeId, Math.max(era ?? 0, store.era));
+  return { kind: "advance-revision", revision: store.revision };
 }
 
 function configure(store: Store, command: Configure): ConfigureResult {

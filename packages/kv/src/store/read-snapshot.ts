@@ -6,7 +6,13 @@ import type { Entry } from "../history/entry.ts";
 import { KvError } from "../kv-error.ts";
 import { requireKvSnapshot } from "./foreign-data.ts";
 import { readBlocks } from "./read-blocks.ts";
-import { BLOCK, MAGIC, SNAPSHOT_VERSION, VERSION_WITHOUT_SETTINGS } from "./snapshot-format.ts";
+import {
+  BLOCK,
+  MAGIC,
+  SNAPSHOT_VERSION,
+  VERSION_WITH_IDENTITY,
+  VERSION_WITHOUT_SETTINGS,
+} from "./snapshot-format.ts";
 import { Store } from "./store.ts";
 
 /**
@@ -66,11 +72,16 @@ class SnapshotLoader {
 
   #readHeader(reader: ByteReader): Store {
     if (reader.byteString() !== MAGIC) throw corrupt("the header is not that of a kv snapshot");
-    const version = reader.byte();
+    let version = reader.byte();
+    let identity = {};
+    if (version === VERSION_WITH_IDENTITY) {
+      identity = { storeId: reader.byteString() || undefined, era: reader.varint() };
+      version = reader.byte();
+    }
     if (version < VERSION_WITHOUT_SETTINGS || version > SNAPSHOT_VERSION) {
       throw new KvError(
         "unsupported-version",
-        `the snapshot has format ${version}, but only ${VERSION_WITHOUT_SETTINGS} to ${SNAPSHOT_VERSION} are supported`,
+        `the snapshot has format ${version}, but only ${VERSION_WITHOUT_SETTINGS} to ${VERSION_WITH_IDENTITY} are supported`,
       );
     }
     const revision = reader.varint();
@@ -81,7 +92,14 @@ class SnapshotLoader {
       version > VERSION_WITHOUT_SETTINGS
         ? readSettings(reader, version === SNAPSHOT_VERSION)
         : undefined;
-    return new Store(this.#engine, { revision, compactRevision, sweptRevision, isFull, settings });
+    return new Store(this.#engine, {
+      revision,
+      compactRevision,
+      sweptRevision,
+      isFull,
+      settings,
+      ...identity,
+    });
   }
 
   #readLeases(reader: ByteReader, store: Store): void {

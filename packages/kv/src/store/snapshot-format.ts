@@ -3,7 +3,8 @@
  * little endian), then the payload, whose first byte is the block kind:
  *
  * 1. One header: magic, version, revision, compacted revision, swept revision, the full flag and
- *    the settings.
+ *    the settings. After a restore or a recovery, `VERSION_WITH_IDENTITY`, the store ID and the era
+ *    precede the version.
  * 2. Any number of lease blocks: ID and TTL in seconds.
  * 3. Any number of base blocks: each key's last version before the swept revision.
  * 4. Any number of change blocks, in order and including tombstones.
@@ -12,6 +13,7 @@
  * Chunk boundaries may fall anywhere.
  */
 export const MAGIC = "QRKV";
+export const VERSION_WITH_IDENTITY = 5;
 export const SNAPSHOT_VERSION = 4;
 /** The same layout, for a store that does not yet reject writes to locked keys. */
 export const VERSION_WITHOUT_LOCKS = 3;

@@ -23,6 +23,10 @@ export interface Standing {
   readonly isFull: boolean;
   /** Undefined until the log has recorded them. */
   readonly settings?: StoreSettings | undefined;
+  /** The ID of the backup that the store was restored from. Any other store has its log's. */
+  readonly storeId?: string | undefined;
+  /** The log's era at the last recovery after which the revision was advanced. */
+  readonly era?: number | undefined;
 }
 
 const STORE_RECORD = "store";
@@ -57,6 +61,8 @@ export class Store {
   #sweptRevision: number;
   #isFull: boolean;
   #settings: StoreSettings | undefined;
+  #storeId: string | undefined;
+  #era: number;
   /** The compaction revision that takes effect at the next commit. */
   #compactTo: number;
   /** False once a lookup has found no lock, until a lock is written or restored. */
@@ -78,6 +84,8 @@ export class Store {
     this.#sweptRevision = standing.sweptRevision;
     this.#isFull = standing.isFull;
     this.#settings = standing.settings;
+    this.#storeId = standing.storeId;
+    this.#era = standing.era ?? 0;
   }
 
   /** Opens the store that was last saved in the engine, or an empty one. */
@@ -120,6 +128,16 @@ export class Store {
     return this.#settings;
   }
 
+  /** Same as `Standing.storeId`. */
+  get storeId(): string | undefined {
+    return this.#storeId;
+  }
+
+  /** Same as `Standing.era`, or 0. */
+  get era(): number {
+    return this.#era;
+  }
+
   /** Whether a transaction has locked any key. Without locks, this needs no lookup. */
   get hasLocks(): boolean {
     return (this.#mayHaveLocks &&= hasLocks(this.#engine));
@@ -130,7 +148,7 @@ export class Store {
     return this.revision === 1 && this.#compactRevision === 0 && this.#leases.size === 0;
   }
 
-  /** The revisions as of the last commit, the full flag and the settings. */
+  /** The revisions as of the last commit, the full flag, the settings and the identity. */
   get standing(): Standing {
     return {
       revision: this.#revision,
@@ -138,6 +156,8 @@ export class Store {
       sweptRevision: this.#sweptRevision,
       isFull: this.#isFull,
       settings: this.#settings,
+      storeId: this.#storeId,
+      era: this.#era,
     };
   }
 
@@ -221,6 +241,12 @@ export class Store {
   /** Takes effect immediately, and is not undone by `rollback`. */
   setSettings(settings: StoreSettings): void {
     this.#settings = settings;
+  }
+
+  /** Takes effect immediately, and is not undone by `rollback`. */
+  identify(storeId: string | undefined, era: number): void {
+    this.#storeId = storeId;
+    this.#era = era;
   }
 
   commit(): void {

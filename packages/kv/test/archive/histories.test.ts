@@ -37,6 +37,12 @@ function storeWith(...values: string[]): KvStateMachine {
   return write(new KvStateMachine(), ...values);
 }
 
+/** Gives a store an ID, which a served store has from its log. */
+function identified(store: KvStateMachine, storeId = "shop"): KvStateMachine {
+  run(store, { kind: "advance-revision", revision: 0, storeId });
+  return store;
+}
+
 /** A store whose last write does not depend on `price`. */
 function shop(price: string): KvStateMachine {
   const store = storeWith(price);
@@ -55,7 +61,7 @@ function useLegacyNames(): void {
   const entries = [...objects.contents];
   objects.contents.clear();
   for (const [name, bytes] of entries) {
-    objects.contents.set(name.replace(/_\w{16}_\w{16}\.kv$/, ".kv"), bytes);
+    objects.contents.set(name.replace(/_[\da-f]{16}_[\da-f]{16}(_shop)?\.kv$/, ".kv"), bytes);
   }
 }
 
@@ -81,7 +87,7 @@ describe("histories", () => {
   });
 
   it("a store that has restored the backup of an empty one does not displace the backups", async () => {
-    await archive.create(storeWith("a"));
+    await archive.create(identified(storeWith("a")));
     await using store = await startLocalKv();
     const kv = await store.client();
     await kv.importFrom([await kv.exportFrom(0)]);
@@ -92,7 +98,9 @@ describe("histories", () => {
   it.each([1, 2, 3, 4])(
     "a survivor that lacks the last %i parts and has compacted the full one is backed up",
     async (lost) => {
-      const [store, survivor] = [0, 1].map(() => new KvStateMachine({ keepRevisions: 3 }));
+      const [store, survivor] = [0, 1].map(() =>
+        identified(new KvStateMachine({ keepRevisions: 3 })),
+      );
       for (let round = 0; round < 20; round++) {
         await archive.create(write(store, `${round}`));
         if (round < 20 - lost) write(survivor, `${round}`);
@@ -122,7 +130,7 @@ describe("histories", () => {
       const kv = await store.client();
       await archive.restore(kv, { history, revision: 2 });
       const { revision } = (await kv.put("k", value)).result;
-      expect(revision).toBeGreaterThan(highest + 1e9);
+      expect(revision).toBeGreaterThan(highest);
       highest = revision;
       await archive.create(kv);
       expect(await valueAt()).toBe(value);
@@ -149,7 +157,7 @@ describe("histories", () => {
     await Promise.all([node.start(), transport.start()]);
     const onStream = node.onStream.bind(node);
     vi.spyOn(node, "onStream").mockImplementation((protocol, handler) =>
-      protocol.endsWith("/export2") ? () => {} : onStream(protocol, handler),
+      /export\d$/.test(protocol) ? () => {} : onStream(protocol, handler),
     );
     const log = new LocalLog(storeWith("a"), { nodeId: "node" });
     const server = serveKv(log, node);
@@ -196,7 +204,7 @@ describe("histories", () => {
   it.each([false, true])(
     "after a restore, the newest backup's revision is of the new history (legacy names: %s)",
     async (isLegacy) => {
-      const store = storeWith("a");
+      const store = identified(storeWith("a"));
       await archive.create(store);
       await archive.create(write(store, "b", "c", "d"));
       const restored = new KvStateMachine();
@@ -222,7 +230,7 @@ describe("histories", () => {
     expect(await valueAt({ history: ids[1] })).toBe("b");
     await archive.create(storeWith("d", "d", "d"), { newHistory: true });
     expect(await valueAt({ revision: 4 })).toBe("d");
-    expect(warnings).toEqual([expect.stringMatching(`${ids[0]}.*${ids[1]}`)]);
+    expect(warnings).toEqual([]);
   });
 
   it("a time is ambiguous while two stores write to one archive", async () => {

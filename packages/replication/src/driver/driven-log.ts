@@ -218,6 +218,11 @@ export class DrivenLog<
     return this.#machine.machine;
   }
 
+  /** @internal */
+  get isEncrypted(): boolean {
+    return this.#dependencies.storage.snapshots.isEncrypted === true;
+  }
+
   status(): Status {
     const running = this.#ended || this.#failure ? undefined : this.#running;
     if (!running) return this.#algorithm.stoppedStatus();

@@ -97,6 +97,11 @@ export class MemberLog<S extends StateMachine> implements ReconfigurableNode<S> 
     return this.#node.machine;
   }
 
+  /** @internal */
+  get isEncrypted(): boolean {
+    return this.#node.isEncrypted === true;
+  }
+
   propose(command: Uint8Array, options: ProposeOptions = {}): Promise<Outcome> {
     return this.#waitReason
       ? this.#proposeLater(command, options)

@@ -8,6 +8,8 @@ export interface StoredObject {
 
 /** A store of named objects, such as backups: a directory, a bucket, or your own implementation. */
 export interface ObjectStore<Listed = StoredObject> {
+  /** Whether objects are encrypted before they are stored. A wrapper should pass this on. */
+  readonly isEncrypted?: boolean | undefined;
   /** Lists all objects, sorted by name. */
   list(): Promise<readonly Listed[]>;
   /**

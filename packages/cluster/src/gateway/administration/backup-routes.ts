@@ -121,6 +121,7 @@ async function headersOf(part: BackupPart): Promise<Record<string, string | numb
     [HEADERS.revision]: part.revision,
     [HEADERS.about]: part.aboutBytes,
     [HEADERS.mark]: part.mark,
+    ...(part.storeId !== undefined && { [HEADERS.storeId]: part.storeId }),
     ...(part.after !== undefined && { [HEADERS.after]: part.after }),
     ...(hashes && { [HEADERS.hashes]: `${hashes.start ?? ""},${hashes.end ?? ""}` }),
   };

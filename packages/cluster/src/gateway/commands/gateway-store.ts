@@ -40,6 +40,7 @@ export class GatewayStore implements BackupStore {
     const hashes = headers[HEADERS.hashes] as string | undefined;
     const [start, end] = hashes?.split(",").map((hash) => hash || undefined) ?? [];
     return {
+      storeId: headers[HEADERS.storeId] as string | undefined,
       fromRevision: Number(headerOf(answer, HEADERS.from)),
       revision: Number(headerOf(answer, HEADERS.revision)),
       aboutBytes: Number(headerOf(answer, HEADERS.about)),

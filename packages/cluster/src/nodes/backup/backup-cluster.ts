@@ -29,7 +29,7 @@ export interface SectionLayout {
 
 /** The state of a whole cluster at one instant. */
 export interface Cut {
-  /** Changes when the cluster is wiped or restored, which makes earlier positions meaningless. */
+  /** The history of the coordination store. Positions of another history are meaningless. */
   readonly identity: string;
   /** The revision of each shard and of the coordination store. */
   readonly revisions: Readonly<Record<string, number>>;
@@ -57,7 +57,11 @@ export type Counts = Readonly<Record<string, number>>;
 
 /** A store that can be restored, such as a `KvClient`. */
 export type RestoredStore = BackupTarget<
-  { readonly revision?: number; readonly onProgress?: (bytes: number, all: number) => void },
+  {
+    readonly revision?: number;
+    readonly storeId?: string;
+    readonly onProgress?: (bytes: number, all: number) => void;
+  },
   unknown
 >;
 

@@ -1,3 +1,4 @@
+import { KvError } from "@quorate/kv";
 import {
   Archive,
   type ArchivedPart,
@@ -12,6 +13,7 @@ import { type Clock, systemClock } from "@quorate/runtime";
 import { isProgrammingError, messageOf } from "@quorate/runtime/options/internal";
 import { isDeepStrictEqual } from "node:util";
 import { ClusterError } from "../../cluster-error.ts";
+import { COORDINATION } from "../coordination.ts";
 import type { BackupCluster, ClusterLayout, Cut, SectionLayout } from "./backup-cluster.ts";
 import {
   Catalog,
@@ -23,7 +25,6 @@ import {
 import { isoTime } from "./output.ts";
 import { describeRotation, findOtherKey, type Place, requireKeys } from "./place.ts";
 import { GRACE_MS } from "./prune-backups.ts";
-import { TOKEN_MARGIN } from "./restore-coordination.ts";
 import {
   readManifest,
   type RestorePoint,
@@ -148,9 +149,16 @@ export class BackupWriter implements AsyncDisposable {
     const timeMs = this.#nextTime();
     if (cut.identity !== this.#identity) this.#chains.clear();
     this.#identity = cut.identity;
+    // A cluster with a new history must prove its ID before anything else is written.
+    const isKnown = cut.identity === this.#last?.identity;
+    const coordination = isKnown ? undefined : await this.#addStore(COORDINATION, cut);
     // All exports start now, before the stores compact the revisions of the cut.
-    const addingStores = Object.entries(cut.revisions).map(
-      async ([name, revision]) => [name, await this.#addStore(name, revision, cut)] as const,
+    const addingStores = Object.keys(cut.revisions).map(
+      async (name) =>
+        [
+          name,
+          (name === COORDINATION && coordination) || (await this.#addStore(name, cut)),
+        ] as const,
     );
     const addingSections = layout.sections.map(
       async (section) => [section.name, await this.#addSection(section, cut, timeMs)] as const,
@@ -342,12 +350,13 @@ export class BackupWriter implements AsyncDisposable {
 
   async #addStore(
     name: string,
-    revision: number,
     { identity, revisions }: Cut,
   ): Promise<CreatedBackup & { atCut: Position }> {
     const { isFollowing, onProgress, onFailure } = this.#options;
+    const revision = revisions[name]!;
     const archive = new Archive(
-      { objects: this.#place.writing, store: name },
+      // `#load` has checked the encryption, also of the sections.
+      { objects: this.#place.writing, store: name, plaintext: true },
       { clock: this.#clock },
     );
     const writer =
@@ -357,14 +366,21 @@ export class BackupWriter implements AsyncDisposable {
         ...(onFailure && { onFailure }),
       });
     this.#writers.set(name, writer);
-    // A restore skips revisions, but leaves a store empty that was added after its restore point.
-    const wasRestored = Math.max(...Object.values(revisions)) > TOKEN_MARGIN;
-    const created = await writer.add({
-      kind: this.#kind,
-      // A restored cluster may be behind the archive. An empty one must not displace its backups.
-      newHistory: revision > 1 || wasRestored,
-      onProgress: (bytes, about) => onProgress?.(name, bytes, about),
-    });
+    // The coordination store's ID stands for the cluster. Another store has a new ID if the restore
+    // point that the cluster was restored from did not have it.
+    const last = this.#last;
+    const mayBeNew = last !== undefined && (last.identity !== identity || !(name in last.stores));
+    const created = await writer
+      .add({
+        kind: this.#kind,
+        newHistory: name !== COORDINATION && mayBeNew,
+        onProgress: (bytes, about) => onProgress?.(name, bytes, about),
+      })
+      .catch((error: unknown) => {
+        throw error instanceof KvError && error.isStoreReplaced
+          ? anotherCluster(this.#place, name, error)
+          : error;
+      });
     if (created.position.revision < revision) {
       throw new ClusterError("not-ready", `${name} was replaced during the backup; try again`);
     }
@@ -460,6 +476,14 @@ export class BackupWriter implements AsyncDisposable {
       await catalog.archive(name).locate(position);
     }
   }
+}
+
+function anotherCluster(place: Place, store: string, cause: KvError): ClusterError {
+  const [problem] = cause.message.split(". ");
+  const message =
+    `${place.name} has the backups of another cluster (${store}: ${problem}). If this cluster ` +
+    "has lost its data, mount its volume or restore it; otherwise back up to another place";
+  return new ClusterError("invalid-option", message, { cause });
 }
 
 function hasSameData(one: RestorePoint, other: RestorePoint): boolean {

@@ -126,7 +126,11 @@ export class ConnectedCluster implements BackupCluster {
         if (client !== coordination) return client.importFrom(parts, options);
         await this.#requireRestoring();
         const skipped = this.#options.derivedPrefixes ?? [];
-        return restoreCoordination(client, parts, { revision: options?.revision, skipped });
+        return restoreCoordination(client, parts, {
+          revision: options?.revision,
+          storeId: options?.storeId,
+          skipped,
+        });
       },
     };
   }
@@ -153,7 +157,7 @@ export class ConnectedCluster implements BackupCluster {
       const positions = await Promise.all(marks.map((fetch) => fetch()));
       if (attempt < MAX_CUTS && positions.some(([, position]) => position === LOST)) continue;
       return {
-        identity: coordination.storeId ?? "",
+        identity: coordination.history ?? "",
         revisions: Object.fromEntries(revisions),
         sections: Object.fromEntries(positions),
       };

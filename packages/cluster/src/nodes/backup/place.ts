@@ -114,7 +114,7 @@ export async function requireKeys(place: Place, parts: readonly StoredObject[]):
         ? `the backups in ${place.name} cannot be continued with these keys: ${cause.message}; ` +
           `pass their keys with --keys, or start a new backup with --full`
         : `the backups in ${place.name} are encrypted: pass the directory of their keys with ` +
-          `--keys, or start an unencrypted backup with --full`;
+          `--keys, or use another place for unencrypted backups`;
       throw new ClusterError("invalid-option", message, { cause });
     } finally {
       await chunks.return?.();

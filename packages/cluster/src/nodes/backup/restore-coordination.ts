@@ -14,6 +14,8 @@ import {
   scan,
   utf8,
 } from "@quorate/kv";
+import { nextRevision } from "@quorate/kv/internal";
+import { systemClock } from "@quorate/runtime";
 import { ClusterError } from "../../cluster-error.ts";
 import { RESTORE_MARKER } from "./restore-marker.ts";
 
@@ -21,13 +23,11 @@ import { RESTORE_MARKER } from "./restore-marker.ts";
 const OWN_PREFIXES = [FILES_KEY_PREFIX, "keys/", "quorate/members", RESTORE_MARKER];
 const BATCH_BYTES = MAX_REQUEST_BYTES / 2;
 const WRITE = { timeoutMs: 60_000 };
-/** More revisions than the original can have used since its backup: 11 days at 1,000 per second. */
-export const TOKEN_MARGIN: number = 1_000_000_000;
 
 /**
  * Copies the keys of a backup into a running coordination store, which is never empty. Leased keys
  * are skipped: registrations would point at the original's services, and locks belong to its
- * sessions.
+ * sessions. The store gets the backup's ID, which identifies the cluster to its place of backups.
  *
  * @param skipped Further key prefixes to skip.
  * @returns The number of restored keys.
@@ -35,11 +35,20 @@ export const TOKEN_MARGIN: number = 1_000_000_000;
 export async function restoreCoordination(
   coordination: ExtendedKvClient,
   parts: readonly AsyncIterable<Uint8Array>[],
-  { revision, skipped }: { readonly revision?: number | undefined; skipped: readonly string[] },
+  {
+    revision,
+    storeId,
+    skipped,
+  }: {
+    readonly revision?: number | undefined;
+    readonly storeId?: string | undefined;
+    readonly skipped: readonly string[];
+  },
 ): Promise<number> {
   const backup = new KvStateMachine();
   await backup.importFrom(parts, {
     ...(revision !== undefined && { revision }),
+    ...(storeId !== undefined && { storeId }),
     keepHistory: false,
   });
   await advancePast(coordination, backup.revision);
@@ -61,12 +70,15 @@ export async function restoreCoordination(
     count++;
   }
   await write(coordination, batch);
+  if (backup.restoredId)
+    requireCommitted(await coordination.adoptStoreId(backup.restoredId, WRITE));
   return count;
 }
 
 /** Fencing tokens are revisions of this store. Later ones exceed all that the original issued. */
 export async function advancePast(coordination: ExtendedKvClient, revision: number): Promise<void> {
-  requireCommitted(await coordination.advanceRevision(revision + TOKEN_MARGIN, WRITE));
+  const next = nextRevision(revision, systemClock.wallTime());
+  requireCommitted(await coordination.advanceRevision(next, WRITE));
 }
 
 function entriesOf(store: KvStateMachine): AsyncIterable<KeyValue> {

@@ -4,6 +4,7 @@ import type { SectionParts } from "./backup-cluster.ts";
 
 /** The response headers that describe an exported part. */
 export const HEADERS = {
+  storeId: "quorate-store-id",
   from: "quorate-from-revision",
   revision: "quorate-revision",
   about: "quorate-about-bytes",

@@ -51,7 +51,7 @@ const RETRY_BACKOFF = { minBackoffMs: 20, maxBackoffMs: 2_000, jitter: 0.5 };
 const TOO_LARGE_RETRY_MS = 30_000;
 
 export interface CacheDependencies {
-  readonly kv: Pick<ExtendedKvClient, "range" | "watch" | "storeId">;
+  readonly kv: Pick<ExtendedKvClient, "range" | "watch" | "history">;
   readonly clock: Clock;
   readonly random: Random;
   /** The default timeout of `waitFor` and `sync`. */
@@ -84,8 +84,8 @@ export class WatchedCache implements KvCache {
   readonly #waiters = new Set<{ readonly revision: number; readonly resolve: () => void }>();
   readonly #stopped = new AbortController();
   #view: CacheView;
-  /** The client's `storeId` when the view was loaded. */
-  #storeId: string | undefined;
+  /** The client's `history` when the view was loaded. */
+  #history: string | undefined;
   /** Set while the watch cannot continue from the view. */
   #needsLoad: "reloading" | "too-large" | undefined;
   #watch: ExtendedKvWatch | undefined;
@@ -230,7 +230,7 @@ export class WatchedCache implements KvCache {
   }
 
   get #isViewValid(): boolean {
-    return this.#needsLoad === undefined && this.#storeId === this.#dependencies.kv.storeId;
+    return this.#needsLoad === undefined && this.#history === this.#dependencies.kv.history;
   }
 
   #start(reloadTimeoutMs: number): void {
@@ -252,7 +252,7 @@ export class WatchedCache implements KvCache {
     const { kv, clock } = this.#dependencies;
     const sentAtMs = clock.now();
     const { revision, count } = await kv.range(this.#keys, { ...call, countOnly: true });
-    const { storeId } = kv;
+    const { history } = kv;
     const view = new CacheView(revision, this.#maxBytes);
     view.checkCapacity(count);
     if (count > 0) {
@@ -260,14 +260,14 @@ export class WatchedCache implements KvCache {
       const paced = withPacedPages(kv, clock, clock.now() - sentAtMs);
       for await (const entry of scan(paced, this.#keys, pages)) view.load(entry);
     }
-    if (kv.storeId !== storeId) {
+    if (kv.history !== history) {
       const message = "the store was replaced while the cache was loading";
       throw new KvError("compacted", message, { isStoreReplaced: true });
     }
     this.#stopped.signal.throwIfAborted();
     const previous = this.#view;
     this.#view = view;
-    this.#storeId = storeId;
+    this.#history = history;
     this.#needsLoad = undefined;
     this.#probes = [];
     this.#confirmedAtMs = sentAtMs;
