@@ -19,7 +19,7 @@ export {
   S3_ENDPOINT,
 } from "./location.ts";
 export { ifNotFound, isConditionFailure, S3Error } from "./s3-error.ts";
-export { MIN_PART_BYTES, nextPartBytes, upload } from "./upload-stream.ts";
+export { MIN_PART_BYTES, nextPartBytes } from "./upload-stream.ts";
 export {
   abortUpload,
   completeUpload,
