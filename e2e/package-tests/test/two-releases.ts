@@ -21,6 +21,15 @@ const PACKAGES = [
   "transactions",
 ];
 
+/** The queue of 0.3.0 imports fzstd, which is not installed. No drill sends it a zstd batch. */
+const WITHOUT_FZSTD = {
+  name: "without-fzstd",
+  setup(it) {
+    it.onResolve({ filter: /^fzstd$/ }, ({ path }) => ({ path, namespace: "absent" }));
+    it.onLoad({ filter: /^/, namespace: "absent" }, () => ({ contents: "export let Decompress;" }));
+  },
+};
+
 /**
  * Bundles a program with the sources of the packages under `root`. It can import a private module
  * as `@quorate/NAME/src/PATH`.
@@ -44,7 +53,10 @@ async function bundle(program, root, outfile, moved = {}) {
     format: "esm",
     target: "node26",
     nodePaths: ["kv", "message-queue"].map((name) => join(ROOT, "packages", name, "node_modules")),
-    plugins: [{ name: "sources", setup: (it) => it.onResolve({ filter: /^@quorate\// }, resolve) }],
+    plugins: [
+      { name: "sources", setup: (it) => it.onResolve({ filter: /^@quorate\// }, resolve) },
+      WITHOUT_FZSTD,
+    ],
   });
 }
 
