@@ -30,7 +30,7 @@ const MAX_EXCUSES = 5;
 
 interface HealthListener extends OutlierListener {
   /** Called when `hasFailureStreak` has changed for an endpoint. */
-  streaksChanged(): void;
+  readonly streaksChanged: () => void;
 }
 
 /**
