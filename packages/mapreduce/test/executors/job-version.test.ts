@@ -44,7 +44,7 @@ it.each([
 ])("a TypeScript module that %s through its link", async (_, code, directories) => {
   const root = deploy();
   writeFileSync(new URL(`${root}/release/job.ts`), "");
-  const load = vi.fn().mockRejectedValue(new Error("cannot load", { cause: { code } }));
+  const load = vi.fn<() => void>().mockRejectedValue(new Error("cannot load", { cause: { code } }));
   await expect(loadRelease(`${root}/current/job.ts`, undefined, load)).rejects.toThrow(
     "cannot load",
   );
