@@ -16,30 +16,39 @@ function check(file, code, ...messages) {
   return () => new RuleTester().run("layers", plugin.rules.layers, { valid, invalid });
 }
 
+/** The ways to refer to another module, with PATH in place of its specifier. */
+const REFERENCES = [
+  "import { b } from PATH;",
+  "import type { B } from PATH;",
+  "export { b } from PATH;",
+  "export * from PATH;",
+  "import(PATH);",
+  "type B = import(PATH).B;",
+];
+const referencesTo = (path) => REFERENCES.map((code) => code.replace("PATH", JSON.stringify(path)));
+
 it.each([
-  ["core/a.ts", 'import "../error.ts";'],
-  ["core/deep/a.ts", 'import "../b.ts";'],
-  ["left/a.ts", 'import "../right/b.ts";'],
-  ["right/a.ts", 'import "../left/b.ts";'],
-  ["core/io/a.ts", 'import "../../left/b.ts";'],
-  ["index.ts", 'export * from "./core/io/a.ts";'],
-  ["core/a.ts", 'import "../../outside.ts"; import "left";'],
-])("%s may import from its own layer, a lower one or outside: %s", (file, code) => {
-  expect(check(file, code)).not.toThrow();
+  ["core/a.ts", "../error.ts"],
+  ["core/deep/a.ts", "../b.ts"],
+  ["left/a.ts", "../right/b.ts"],
+  ["right/a.ts", "../left/b.ts"],
+  ["core/io/a.ts", "../../left/b.ts"],
+  ["index.ts", "./core/io/a.ts"],
+  ["core/a.ts", "../../outside.ts"],
+  ["core/a.ts", "left"],
+])("%s may import %s, which is in its own layer, a lower one or outside", (file, path) => {
+  for (const code of referencesTo(path)) expect(check(file, code)).not.toThrow();
 });
 
 it.each([
-  ["core/a.ts", 'import { b } from "../left/b.ts";'],
-  ["core/a.ts", 'import type { B } from "../left/b.ts";'],
-  ["core/a.ts", 'export { b } from "../left/b.ts";'],
-  ["core/a.ts", 'export * from "../left/b.ts";'],
-  ["core/a.ts", 'import("../left/b.ts");'],
-  ["core/a.ts", 'type B = import("../left/b.ts").B;'],
-  ["core/a.ts", 'import "./io/b.ts";'],
-  ["error.ts", 'import "./core/a.ts";'],
-  ["left/a.ts", 'import "../index.ts";'],
-])("%s must not import from a higher layer: %s", (file, code) => {
-  expect(check(file, code, /is in a higher layer/)).not.toThrow();
+  ["core/a.ts", "../left/b.ts"],
+  ["core/a.ts", "./io/b.ts"],
+  ["error.ts", "./core/a.ts"],
+  ["left/a.ts", "../index.ts"],
+])("%s must not import %s, which is in a higher layer", (file, path) => {
+  for (const code of referencesTo(path)) {
+    expect(check(file, code, /is in a higher layer/)).not.toThrow();
+  }
 });
 
 it("a new directory must be given a layer", () => {
