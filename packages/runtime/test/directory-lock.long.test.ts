@@ -8,7 +8,6 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import timers from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { lockDirectory } from "../src/directory-lock/index.ts";
 import { systemFileSystem } from "../src/index.ts";
@@ -122,25 +121,6 @@ describe("lockDirectory", () => {
     },
   );
 
-  it.runIf(process.platform === "linux")(
-    "releases the entry that it took once a full disk had space",
-    async () => {
-      const entry = join(directory, ".quorate-lock");
-      await mkdir(entry); // Selects the socket lock, which needs space for a directory.
-      const full = Object.assign(new Error("no space"), { code: "ENOSPC" });
-      vi.spyOn(promises, "mkdir").mockRejectedValueOnce(full);
-      const pause = vi.spyOn(timers, "setTimeout").mockResolvedValueOnce(undefined);
-      syncBuiltinESMExports();
-      onTestFinished(() => (vi.restoreAllMocks(), syncBuiltinESMExports()));
-      const lock = await lockDirectory(directory);
-      expect(pause).toHaveBeenCalledOnce();
-      await vi.waitFor(async () => expect(await readdir(entry)).toHaveLength(1), 30_000);
-      await lock[Symbol.asyncDispose]();
-      expect(await readdir(directory)).toEqual([]);
-      await hold(directory);
-    },
-  );
-
   it("rejects a missing directory with not-found", async () => {
     const path = join(directory, "none");
     await expect(lockDirectory(path)).rejects.toMatchObject({ code: "not-found", path });
@@ -206,20 +186,14 @@ describe.runIf(hasNamespaces).each([
     expect(await other.send("lock")).toMatch(/^in-use: .* is in use by process 1\b/);
   });
 
-  it("lock a full disk against their own processes, with a warning", async () => {
-    const mount = `mount -t tmpfs -o nr_inodes=1 none "${directory}"`;
-    const { send } = await startContainer(`${image} && ${mount}`);
-    expect(await send("lock")).toBe("locked QUORATE_DATA_NOT_LOCKED");
+  it("refuse a disk that is too full for the lock, unless that is allowed", async () => {
+    const setup = `${image} && mount -t tmpfs -o nr_inodes=1 none "${directory}"`;
+    expect(await (await startContainer(setup)).send("lock")).toMatch(
+      /^io-error: .*Free some space, or set QUORATE_ALLOW_UNLOCKED=1/,
+    );
+    const { send } = await startContainer(`${setup} && export QUORATE_ALLOW_UNLOCKED=1`);
+    expect(await send("lock")).toBe("locked");
     expect(await send("lock")).toMatch(/^in-use/);
-  });
-
-  it("take the lock once a full disk has space", async () => {
-    const mount = `mount -t tmpfs -o nr_inodes=3 none "${directory}" && mkdir -p "${directory}/filler/more"`;
-    const { send, pid } = await startContainer(`${image} && ${mount}`);
-    expect(await send("lock")).toBe("locked QUORATE_DATA_NOT_LOCKED");
-    const inside = `/proc/${pid}/root${directory}`;
-    await rm(join(inside, "filler"), { recursive: true });
-    await vi.waitFor(async () => expect(await readdir(inside)).toEqual([".quorate-lock"]), 30_000);
   });
 
   it("retain their lock when the disk fills up", async () => {

@@ -3,12 +3,9 @@ import cluster from "node:cluster";
 import { once } from "node:events";
 import { readlink, unlink, writeFile } from "node:fs/promises";
 import { createInterface } from "node:readline";
-import { setImmediate } from "node:timers/promises";
 import { lockDirectory } from "@quorate/runtime/directory-lock";
 
 const directory = process.argv[2];
-const warnings = [];
-process.removeAllListeners("warning").on("warning", ({ code }) => warnings.push(code));
 
 const commands = {
   /** The process ID outside the PID namespace. */
@@ -39,7 +36,6 @@ if (cluster.isWorker) {
 } else {
   for await (const line of createInterface({ input: process.stdin })) {
     const outcome = await commands[line]().catch((error) => `${error.code}: ${error.message}`);
-    await setImmediate();
-    console.log(outcome, ...warnings);
+    console.log(outcome);
   }
 }

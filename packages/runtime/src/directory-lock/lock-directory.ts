@@ -1,9 +1,7 @@
 import { createHash } from "node:crypto";
 import { access, constants, realpath, statfs } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { CleanupStack } from "../cleanup-stack.ts";
-import { emitWarning } from "../emit-warning.ts";
 import { FileSystemError } from "../file-system-error.ts";
 import type { FileSystem } from "../file-system.ts";
 import { usesSystemPaths } from "../layered-files.ts";
@@ -11,7 +9,7 @@ import { translateErrors } from "../system-error.ts";
 import { systemFileSystem } from "../system-file-system.ts";
 import { addressHolder, tryAddressLock } from "./address-lock.ts";
 import { tryFileLock } from "./file-lock.ts";
-import type { Attempt, Release } from "./holder.ts";
+import type { Attempt } from "./holder.ts";
 import { LOCK_PREFIX } from "./lock-name.ts";
 import { removeIfStale, trySocketLock } from "./socket-lock.ts";
 
@@ -31,7 +29,6 @@ const TRANSIENT_ERRORS = new Set([
   "ESTALE",
 ]);
 const FULL_DISK_ERRORS = new Set(["ENOSPC", "EDQUOT"]);
-const FULL_DISK_RETRY_INTERVAL_MS = 1_000;
 /** The type that `statfs` reports for NFS. */
 const NFS = 0x6969;
 /** An environment variable, because the volume belongs to the deployment and not to the program. */
@@ -43,8 +40,8 @@ const OPT_OUT = "QUORATE_ALLOW_UNLOCKED";
  * in the directory, and the kernel releases it even after SIGKILL.
  *
  * The lock on a read-only directory excludes only processes in the same network namespace. So does
- * the lock on a full disk, until there is space for that entry, and the lock on a directory that
- * cannot hold one, which needs `QUORATE_ALLOW_UNLOCKED=1` in the environment.
+ * the lock on a directory that cannot hold that entry, as on a full disk, which
+ * needs `QUORATE_ALLOW_UNLOCKED=1` in the environment.
  *
  * @param scope Locks with different scopes do not exclude each other. A library passes its own
  * scope so that its caller can lock the same directory.
@@ -84,50 +81,19 @@ async function tryLock(directory: string, scope: string): Promise<Attempt> {
   } catch (error) {
     const { code = "", message } = error as NodeJS.ErrnoException;
     if (TRANSIENT_ERRORS.has(code)) throw error;
-    if (FULL_DISK_ERRORS.has(code)) return lockOnFullDisk(directory, scope, path);
+    const isFull = FULL_DISK_ERRORS.has(code);
+    // A socket lock needs space before it can find out that the directory is locked.
+    const found = isFull ? await removeIfStale(path) : "retry";
+    if (found !== "retry") return found;
     if (isUnlockedAllowed() || (await isReadOnly(directory)))
       return tryAddressLock(directory, scope);
+    const remedy = isFull ? "Free some space" : "Use a volume that supports locks";
     throw new Error(
-      `${message}. Two processes could write to it. Use a volume that supports locks, or set ` +
+      `${message}. Two processes could write to it. ${remedy}, or set ` +
         `${OPT_OUT}=1 if only one process can ever use it`,
       { cause: error },
     );
   }
-}
-
-/** A node must start on a full disk, because it may be needed to delete data. */
-async function lockOnFullDisk(directory: string, scope: string, path: string): Promise<Attempt> {
-  const found = await removeIfStale(path);
-  if (found !== "retry") return found;
-  emitWarning(
-    "QUORATE_DATA_NOT_LOCKED",
-    `${directory} has no space for a lock, so other containers are not excluded until it has`,
-  );
-  const attempt = await tryAddressLock(directory, scope);
-  if (attempt === "retry" || "holder" in attempt) return attempt;
-  const released = new AbortController();
-  const locking = lockWhenPossible(path, released.signal);
-  const release = async (): Promise<void> => {
-    released.abort();
-    await attempt.release();
-    const releaseEntry = await locking;
-    await releaseEntry?.();
-  };
-  return { release };
-}
-
-/** Retries without keeping the process alive. Resolves to `undefined` if `signal` aborts first. */
-async function lockWhenPossible(path: string, signal: AbortSignal): Promise<Release | undefined> {
-  while (!signal.aborted) {
-    try {
-      await sleep(FULL_DISK_RETRY_INTERVAL_MS, undefined, { ref: false, signal });
-      const attempt = (await tryFileLock(path)) ?? (await trySocketLock(path));
-      if (attempt !== "retry" && "release" in attempt) return attempt.release;
-    } catch {
-      // The disk is still full, or `signal` has aborted.
-    }
-  }
-  return undefined;
 }
 
 function isUnlockedAllowed(): boolean {
