@@ -1,6 +1,7 @@
 import type { MutantsOfTarget } from "@quorate/sim";
 
 const RULES = "packages/paxos/src/core/admission-rules.ts";
+const CLUSTER_RULES = "packages/paxos/src/core/cluster-rules.ts";
 
 const mutants: MutantsOfTarget = {
   target: "register-identity",
@@ -17,6 +18,24 @@ const mutants: MutantsOfTarget = {
       file: RULES,
       original: "quorums.isPhase1Quorum(responders) && quorums.isPhase2Quorum(responders)",
       planted: "true",
+    },
+    {
+      bug: "nodes with different cluster IDs accept each other",
+      file: CLUSTER_RULES,
+      original: "return clusterId !== peer.clusterId;",
+      planted: "return false;",
+    },
+    {
+      bug: "another cluster's data without an ID is accepted",
+      file: CLUSTER_RULES,
+      original: 'peer.testimony && peer.testimony === "objects"',
+      planted: "false",
+    },
+    {
+      bug: "a node exchanges messages with a peer of another cluster",
+      file: "packages/paxos/src/driver/admission.ts",
+      original: 'state === "same" ||',
+      planted: "state ||",
     },
   ],
 };

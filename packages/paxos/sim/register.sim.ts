@@ -100,6 +100,7 @@ class RegisterRun implements SwarmRun<RegisterNode> {
     const start = this.#admissions?.options(name) ?? { bootstrap: isFirst };
     this.#booted.add(name);
     await transport.start();
+    await this.#admissions?.swapDirectory(environment);
     const storage = new LogRegisterStorage(
       { directory, nodeId: name, ...start, members, segmentBytes: 8_192, slackRecords: 50 },
       fileSystem,

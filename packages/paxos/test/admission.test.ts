@@ -16,6 +16,7 @@ describe.each(["synod", "register"])("the admission of a %s node", (kind) => {
     const network = createMemoryNetwork({}, { clock, random });
     const disks = new Map();
     const running = new Map();
+    const failures = new Map();
     const node = (name) => running.get(name).node;
 
     /** Starts or restarts nodes. `prepare` may alter their storage. */
@@ -42,6 +43,7 @@ describe.each(["synod", "register"])("the admission of a %s node", (kind) => {
             ? createSynodNode({ ...options, quorums: majorityQuorums(members) }, dependencies)
             : createRegisterNode({ ...options, members }, dependencies);
         running.set(nodeId, { node: created, transport });
+        created.onFailure((error) => failures.set(nodeId, error));
         await created.start();
       }
     }
@@ -75,7 +77,7 @@ describe.each(["synod", "register"])("the admission of a %s node", (kind) => {
     }
 
     onTestFinished(() => stop([...running.keys()]));
-    return { start, stop, voters, canWrite, node, disks };
+    return { start, stop, voters, canWrite, node, disks, failures, clock };
   }
 
   it("a new cluster forms without options once all nodes run, and then needs a majority", async () => {
@@ -147,6 +149,112 @@ describe.each(["synod", "register"])("the admission of a %s node", (kind) => {
     await start(["c"]);
     expect(await voters()).toEqual(["a", "b"]);
   });
+
+  /** Creates two clusters with the same names in turn, and returns the disks of the first. */
+  async function replaceCluster({ start, stop, voters, canWrite, disks }) {
+    await start(NAMES);
+    await canWrite("a");
+    await stop(NAMES);
+    const earlier = new Map(disks);
+    disks.clear();
+    await start(NAMES);
+    await voters();
+    return earlier;
+  }
+
+  async function dropClusterId(storage) {
+    const { identity } = await storage.load();
+    const admission = { ...identity.admission, clusterId: undefined };
+    await storage.saveIdentity({ ...identity, admission });
+    await storage.close();
+  }
+
+  it.each([
+    ["with a cluster ID", undefined, /a \(\w{13}\) belongs to another cluster than that of b \(/],
+    ["without one", dropClusterId, /a belongs to another cluster than that of b \(\w{13}\), c/],
+  ])(
+    "another cluster's directory %s stops its node, and costs no vote",
+    async (_, prepare, message) => {
+      const cluster = createCluster();
+      const { start, stop, voters, disks, failures } = cluster;
+      const earlier = await replaceCluster(cluster);
+      const own = disks.get("a");
+      await stop(["a", "c"]);
+      disks.set("a", earlier.get("a"));
+      await start(["a"], { prepare });
+      await start(["b"]);
+      expect(await cluster.canWrite("b")).toBe(false);
+      expect(cluster.node("b").explain()[0]).toMatch(/another cluster than that of a/);
+      await start(["c"]);
+      await voters();
+      expect([...failures.keys()]).toEqual(["a"]);
+      expect(failures.get("a")).toMatchObject({
+        code: "wrong-directory",
+        message: expect.stringMatching(message),
+      });
+
+      disks.set("a", own);
+      await start(["a"]);
+      await stop(["c"]);
+      expect(await cluster.canWrite("a")).toBe(true);
+      await stop(NAMES);
+      for (const name of NAMES) disks.set(name, earlier.get(name));
+      await start(NAMES);
+      expect(await voters()).toEqual(NAMES);
+    },
+  );
+
+  it("nodes that recognize each other's disks agree on one cluster ID", async () => {
+    const { start, stop, voters, canWrite } = createCluster();
+    await start(NAMES);
+    await voters();
+    const ids = [];
+    async function prepare(storage) {
+      const { identity } = await storage.load();
+      const clusterId = ids.push(identity.admission.clusterId);
+      await storage.saveIdentity({ ...identity, admission: { ...identity.admission, clusterId } });
+      await storage.close();
+    }
+    await start(NAMES, { prepare });
+    expect(new Set(ids).size).toBe(1);
+    expect(await canWrite("c")).toBe(true);
+    await stop(NAMES);
+    await start(NAMES, { prepare });
+    expect(ids.slice(NAMES.length)).toEqual([1, 1, 1]);
+  });
+
+  it("the first write after a restart needs no retransmission", async () => {
+    const { start, voters, canWrite } = createCluster();
+    await start(NAMES);
+    await voters();
+    await start(["c"]);
+    expect(await canWrite("c", 50)).toBe(true);
+  });
+
+  if (kind === "register")
+    it("changeMembers rejects a node of another cluster with the same names", async () => {
+      const cluster = createCluster();
+      const { start, stop, node, disks, clock } = cluster;
+      const earlier = await replaceCluster(cluster);
+      await clock.until(node("a").changeMembers(["a", "b"]));
+      await stop(["c"]);
+      disks.set("c", earlier.get("c"));
+      await start(["c"], { prepare: forgetVote });
+      await expect(clock.until(node("a").changeMembers(NAMES))).rejects.toMatchObject({
+        code: "wrong-directory",
+      });
+    });
+
+  /** A node without a vote keeps running beside another cluster. */
+  async function forgetVote(storage) {
+    const { identity } = await storage.load();
+    await storage.saveIdentity({
+      ...identity,
+      votes: false,
+      admission: { ...identity.admission, stage: "fixed" },
+    });
+    await storage.close();
+  }
 
   it("a node cannot get a vote by listing itself as an acceptor", async () => {
     const { start, voters } = createCluster();

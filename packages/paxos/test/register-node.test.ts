@@ -1,3 +1,4 @@
+import { ByteReader, ByteWriter } from "@quorate/replication/internal";
 import { setImmediate } from "node:timers/promises";
 import { FileSystemError, type Random, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
@@ -386,6 +387,12 @@ describe("stopping and restarting", () => {
     await register.boot("n1");
     const peer = register.network.transport("n2");
     await peer.start();
+    // A node with data sends frames only to a peer that has responded to its greeting.
+    const admission = "quorate/paxos/register/register/admission";
+    peer.onMessage(admission, (from, bytes) => {
+      const response = new ByteWriter().number(1).number(new ByteReader(bytes).number());
+      peer.send(from, admission, response.byte(1).byte(0).finish());
+    });
     const ids = new Set<number>();
     peer.onMessage("quorate/paxos/register/register", (_, bytes) => {
       const frame = decodeFrame(bytes);

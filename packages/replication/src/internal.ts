@@ -47,6 +47,7 @@ export {
   MAX_REPEATED_BYTES,
   Progress,
 } from "./core/progress.ts";
+export { formatClusterId } from "./core/random-id.ts";
 export { ReadRounds } from "./core/read-rounds.ts";
 export type { ChangeEnd } from "./core/ready.ts";
 export { Silence } from "./core/silence.ts";

@@ -30,7 +30,8 @@ export function mayVote(identity: Identity): boolean {
 export function withPeer(identity: Identity, peer: string, storageId: number): Identity {
   const { stage = "fixed", peers = new Map<string, number>() } = identity.admission ?? {};
   if (peers.has(peer)) return identity;
-  return { ...identity, admission: { stage, peers: new Map(peers).set(peer, storageId) } };
+  const admission = { ...identity.admission, stage, peers: new Map(peers).set(peer, storageId) };
+  return { ...identity, admission };
 }
 
 /** @param areInitial Whether both nodes are initial acceptors in the current configuration. */

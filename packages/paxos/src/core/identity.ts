@@ -29,6 +29,8 @@ export interface AdmissionRecord {
   readonly stage: "pending" | "admitted" | "fixed";
   /** The first storage ID received from each of the other initial acceptors. */
   readonly peers: ReadonlyMap<string, number>;
+  /** Absent until all acceptors have run together once; see `cluster-rules.ts`. */
+  readonly clusterId?: number | undefined;
 }
 
 /** The largest storage ID. It leaves 2^52 safe integers for later incarnations. */

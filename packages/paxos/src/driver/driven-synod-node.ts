@@ -17,7 +17,7 @@ import type { Message } from "../core/synod/message.ts";
 import { decodeMessage, encodeMessage } from "../core/synod/message-codec.ts";
 import { SynodCore } from "../core/synod/synod-core.ts";
 import type { ValidatedSynodOptions } from "../options.ts";
-import { PaxosError, validate } from "../paxos-error.ts";
+import { PaxosError, type PaxosErrorCode, validate } from "../paxos-error.ts";
 import type { SynodStorage } from "../storage/synod-storage.ts";
 import { Admission } from "./admission.ts";
 import { failureChannel, messageChannel } from "./channels.ts";
@@ -88,6 +88,8 @@ export class DrivenSynodNode implements SynodNode {
         retransmitMs: this.#options.retransmitMs,
         quorums: () => this.#options.quorums,
         isInitial: (node) => this.#options.quorums.nodes.includes(node),
+        votes: () => engine.core.acceptor !== undefined,
+        outvoted: (error) => this.#fail(error.code, error),
         changed: (next) => engine.input((core) => core.setIdentity(next)),
         failed: (cause) => this.#fail("storage-failed", cause),
       },
@@ -97,16 +99,16 @@ export class DrivenSynodNode implements SynodNode {
     const nodeRandom = random.fork(`paxos/${this.#options.name}/${transport.nodeId}`);
     const engine: SynodEngine = new Engine({
       core: new SynodCore(this.#options, admission.identity, state, nodeRandom),
-      send: (to, message) => this.#send(to, message),
+      send: (to, message) => admission.whenTrusted(to, () => this.#send(to, message)),
       persist: (write) => storage.persist(write),
       ready: () => this.#publishChosen(),
       failed: (code, cause) => this.#fail(code, cause),
     });
     this.#engine = engine;
     try {
-      this.#unsubscribe = transport.onMessage(this.#protocol, (from, bytes) =>
-        this.#receive(engine, from, bytes),
-      );
+      this.#unsubscribe = transport.onMessage(this.#protocol, (from, bytes) => {
+        if (admission.trusts(from)) this.#receive(engine, from, bytes);
+      });
       admission.start();
     } catch (error) {
       // Typically another Synod with the same name uses this transport. Release the directory.
@@ -181,7 +183,8 @@ export class DrivenSynodNode implements SynodNode {
 
   explain(): string[] {
     if (this.#failure) return [`the node has stopped: ${this.#failure.message}`];
-    return explain(this.status(), this.#admission?.explain());
+    const mismatch = this.#admission?.mismatch();
+    return [...(mismatch ? [mismatch] : []), ...explain(this.status(), this.#admission?.explain())];
   }
 
   metrics(): SynodMetrics {
@@ -237,7 +240,7 @@ export class DrivenSynodNode implements SynodNode {
   }
 
   /** Stops the node after a fatal error and notifies the failure listeners. */
-  #fail(code: "storage-failed" | "invariant-broken", cause: unknown): void {
+  #fail(code: PaxosErrorCode, cause: unknown): void {
     if (this.#failure || this.#stopping) return;
     const reason = cause instanceof Error ? cause.message : String(cause);
     this.#failure = new PaxosError(code, reason, { cause });

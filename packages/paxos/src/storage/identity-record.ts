@@ -1,4 +1,4 @@
-import type { ByteReader, ByteWriter } from "@quorate/replication/internal";
+import { type ByteReader, type ByteWriter, CLUSTER_ID_KEY } from "@quorate/replication/internal";
 import type { AdmissionRecord, Identity } from "../core/identity.ts";
 import { malformed } from "../paxos-error.ts";
 
@@ -25,8 +25,10 @@ export function writeIdentity(writer: ByteWriter, identity: Identity): void {
     .number(incarnation)
     .byte(Number(votes) | (STAGES.indexOf(admission?.stage) << 1));
   if (!admission) return;
-  writer.byte(admission.peers.size);
-  for (const [peer, peerId] of admission.peers) writer.name(peer).number(peerId);
+  const ids = new Map(admission.peers);
+  if (admission.clusterId !== undefined) ids.set(CLUSTER_ID_KEY, admission.clusterId);
+  writer.byte(ids.size);
+  for (const [name, id] of ids) writer.name(name).number(id);
 }
 
 /** @throws {PaxosError} `malformed`. */
@@ -43,5 +45,7 @@ export function readIdentity(reader: ByteReader): Identity {
   if (!stage) return identity;
   const peers = new Map<string, number>();
   for (let left = reader.byte(); left > 0; left--) peers.set(reader.name(), reader.number());
-  return { ...identity, admission: { stage, peers } };
+  const clusterId = peers.get(CLUSTER_ID_KEY);
+  peers.delete(CLUSTER_ID_KEY);
+  return { ...identity, admission: { stage, peers, clusterId } };
 }

@@ -9,7 +9,7 @@ import type { Write } from "../../core/persistence.ts";
 import { requireNodes } from "../../core/quorum/quorum-system.ts";
 import { Admission } from "../../driver/admission.ts";
 import { failureChannel } from "../../driver/channels.ts";
-import { PaxosError, validate } from "../../paxos-error.ts";
+import { PaxosError, type PaxosErrorCode, validate } from "../../paxos-error.ts";
 import type { Frame } from "../core/frame.ts";
 import type { Current, Decision } from "../core/operation.ts";
 import type { RegisterOutcome, Versioned } from "../core/outcome.ts";
@@ -103,6 +103,12 @@ export class DrivenRegisterNode implements RegisterNode {
         // Only initial members have 0 instead of a storage ID.
         isInitial: (node) =>
           engine.core.config.members.some((each) => each.node === node && each.storageId === 0),
+        pinned: (node) => {
+          const { members, next = [] } = engine.core.config;
+          return [...members, ...next].find((each) => each.node === node)?.storageId;
+        },
+        votes: () => engine.core.votes,
+        outvoted: (error) => this.#fail(error.code, error),
         changed: (next) => engine.input((core) => core.setIdentity(next)),
         failed: (cause) => this.#fail("storage-failed", cause),
       },
@@ -116,7 +122,7 @@ export class DrivenRegisterNode implements RegisterNode {
         { ...loaded, identity: admission.identity },
         nodeRandom,
       ),
-      send: (to, message) => this.#link.send(to, message),
+      send: (to, message) => admission.whenTrusted(to, () => this.#link.send(to, message)),
       persist: (write) => storage.persist(write),
       ready: (ready) => {
         this.#carryOut(engine, ready);
@@ -130,12 +136,15 @@ export class DrivenRegisterNode implements RegisterNode {
     this.#engine = engine;
     engine.input((core) => core.collectLater(loaded.empty));
     const { core } = engine;
+    const receive = (from: string, frame: Frame): void => {
+      if (admission.trusts(from)) engine.input((each) => each.receive(from, frame));
+    };
     try {
       this.#unsubscribe = [
-        this.#link.listen((from, frame) => engine.input((each) => each.receive(from, frame)), {
+        this.#link.listen(receive, {
           hasCapacity: () => core.pendingBytes < this.#options.maxPendingBytes,
         }),
-        serveMembers(transport, this.#memberProtocol, { core, storage }),
+        serveMembers(transport, this.#memberProtocol, { core, storage, admission }),
       ];
       admission.start();
     } catch (error) {
@@ -254,7 +263,9 @@ export class DrivenRegisterNode implements RegisterNode {
 
   explain(): string[] {
     if (this.#failure) return [`the node has stopped: ${this.#failure.message}`];
+    const mismatch = this.#admission?.mismatch();
     return [
+      ...(mismatch ? [mismatch] : []),
       ...explainRegister(this.status(), this.metrics(), this.#admission?.explain()),
       ...(this.#change?.explain() ?? []),
     ];
@@ -340,6 +351,7 @@ export class DrivenRegisterNode implements RegisterNode {
       clock,
       maxOperations: this.#options.maxOperations,
       config: () => engine.core.config,
+      admission: this.#admission!,
       deadline,
       copyOf: (config) => {
         if (this.#copy?.config.epoch !== config.epoch) this.#copy = new KeyCopy(config);
@@ -383,7 +395,7 @@ export class DrivenRegisterNode implements RegisterNode {
   }
 
   /** Stops the node after a fatal error and notifies the failure listeners. */
-  #fail(code: "storage-failed" | "invariant-broken", cause: unknown): void {
+  #fail(code: PaxosErrorCode, cause: unknown): void {
     this.#endDrain?.();
     if (this.#failure || this.#stopping) return;
     const reason = cause instanceof Error ? cause.message : String(cause);

@@ -3,6 +3,7 @@ import { markMaybeApplied } from "@quorate/runtime/errors/internal";
 import { type Transport, TransportError } from "@quorate/transport";
 import { type Ballot, higherBallot } from "../../core/ballot.ts";
 import { MAX_NODES } from "../../core/quorum/node-set.ts";
+import type { Admission } from "../../driver/admission.ts";
 import { PaxosError } from "../../paxos-error.ts";
 import { decodeConfig, encodeConfig } from "../core/codec/config-codec.ts";
 import type { Current, Decision } from "../core/operation.ts";
@@ -26,6 +27,7 @@ export interface MemberChangeParts {
   readonly clock: Clock;
   readonly maxOperations: number;
   readonly config: () => RegisterConfig;
+  readonly admission: Pick<Admission, "trusts" | "mismatch">;
   readonly deadline: ChangeDeadline;
   /** Returns the copy for a joint configuration, with the progress of earlier calls. */
   readonly copyOf: (config: RegisterConfig) => KeyCopy;
@@ -198,10 +200,16 @@ export class MemberChange {
    * or impose its own configuration if that has a later epoch. Returns false to request a retry.
    */
   async #mayJoin(node: string, config: RegisterConfig): Promise<boolean> {
+    const { admission } = this.#parts;
+    admission.trusts(node); // Requests its greeting.
     const response = await this.#request(node, encodeMemberRequest({ kind: "describe" }));
     if (response instanceof TransportError) return false;
     const description = decodeDescription(response);
-    if (!isForeign(node, description, config)) return true;
+    if (!isForeign(node, description, config)) {
+      const mismatch = admission.mismatch([node]);
+      if (mismatch) throw new PaxosError("wrong-directory", mismatch);
+      return admission.trusts(node);
+    }
     // The node may only be ahead because of a concurrent change in this cluster.
     if ((await this.#current())?.epoch !== config.epoch) return false;
     throw new PaxosError(
