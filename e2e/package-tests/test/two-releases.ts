@@ -16,6 +16,7 @@ const PACKAGES = [
   "raft",
   "paxos",
   "kv",
+  "leaderless-store",
   "distributed-lock",
   "message-queue",
   "transactions",

@@ -72,6 +72,42 @@ const mutants: MutantsOfTarget = {
       original: "currentMs) <= 2 * pageMs",
       planted: "currentMs) >= 0",
     },
+    {
+      bug: "a node serves the requests of another store",
+      file: `${SOURCE}/request-handler.ts`,
+      original: "isAccepted ? await",
+      planted: "isAccepted || request ? await",
+    },
+    {
+      bug: "a node forgets its cluster ID at a restart",
+      file: `${SOURCE}/replay.ts`,
+      original: "clusterId: reader.clusterId",
+      planted: "clusterId: undefined",
+    },
+    {
+      bug: "a read merges the responses of two stores",
+      file: `${SOURCE}/core/read-quorum.ts`,
+      original: "(other.clusterId ?? clusterId) === clusterId",
+      planted: "other",
+    },
+    {
+      bug: "a majority of empty nodes counts as a new store",
+      file: `${SOURCE}/core/recovery.ts`,
+      original: "peers.every((peer) => this.#synced.has(peer))",
+      planted: "[...this.#synced.values()].includes(true)",
+    },
+    {
+      bug: "a write needs only a majority of the client's list",
+      file: `${SOURCE}/leaderless-client.ts`,
+      original: "majorityOf(response.nodes ?? 1)",
+      planted: "1",
+    },
+    {
+      bug: "a read needs only a majority of the client's list",
+      file: `${SOURCE}/core/read-quorum.ts`,
+      original: "response.nodes ?? 0",
+      planted: "0",
+    },
   ],
 };
 

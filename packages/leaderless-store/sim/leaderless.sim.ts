@@ -1,4 +1,4 @@
-import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtime";
+import { integerBetween, pick, type Random, seededRandom, setLogger } from "@quorate/runtime";
 import { readRecords } from "@quorate/runtime/backup-records/internal";
 import { sequenceDiagram } from "@quorate/simulation/internal";
 import { type SimulationTarget, type TargetResult, Trace } from "@quorate/simulation";
@@ -30,10 +30,13 @@ const COVERAGE = [
   "backup",
   "listing",
   "slow peer",
+  "growth",
+  "directory of another store",
+  "client with one address",
 ] as const;
 
 /**
- * Runs three whole nodes through partitions, power failures and lost disks. A majority read, a
+ * Runs three whole nodes through partitions, power failures, lost or swapped disks and growth. A majority read, a
  * backup, and in the end each node must hold every value that a majority acknowledged and no writer
  * replaced, and no value whose replacement a majority acknowledged. A slow peer must not keep a node from
  * catching up with a fast one.
@@ -58,14 +61,19 @@ class NodesRun {
 
   async run(): Promise<TargetResult> {
     let failure: Error | undefined;
+    // Nodes warn of a peer that has the disk of another store.
+    setLogger({ warn: () => {}, error: () => {} });
     try {
-      for (const node of NODES) await this.#start(node);
+      if (this.#random.next() < 0.25) await this.#grow();
+      else for (const node of NODES) await this.#start(node);
       const steps = integerBetween(this.#random, 30, 70);
       for (; this.#step < steps; this.#step++) await this.#act();
       await this.#checkConvergence();
       if (this.#random.next() < 0.5) await this.#checkSlowPeer();
     } catch (error) {
       failure = error as Error;
+    } finally {
+      setLogger(undefined);
     }
     const result = {
       operations: this.#step,
@@ -85,7 +93,9 @@ class NodesRun {
   async #act(): Promise<void> {
     const node = pick(this.#random, NODES);
     const dice = this.#random.next();
-    if (dice < 0.55) await this.#write(node);
+    if (dice < 0.52) await this.#write(node);
+    else if (dice < 0.54) await this.#useOneAddress(node);
+    else if (dice < 0.55) await this.#swapDisk(node);
     else if (dice < 0.63) await this.#read(node, pick(this.#random, KEYS));
     else if (dice < 0.72) await this.#store.clock.advance(integerBetween(this.#random, 0, 1_000));
     else if (dice < 0.8) this.#isolate(node);
@@ -131,7 +141,9 @@ class NodesRun {
     let disks = 0;
     for (const node of NODES) {
       await this.#start(node);
-      const found = await this.#store.run(this.#store.clientAt(node, { nodes: [node] }).get(key));
+      const found = await this.#store.run(
+        this.#store.clientAt(node, { nodes: [node], copies: 1 }).get(key),
+      );
       if (found.values.map(textOf).includes(value)) disks++;
       await this.#store.stop(node);
     }
@@ -139,8 +151,12 @@ class NodesRun {
     for (const node of NODES) await this.#start(node);
   }
 
-  async #read(node: string, key: string): Promise<ReadResult | undefined> {
-    const client = this.#store.clientAt(node, { timeoutMs: TIMEOUT_MS });
+  async #read(
+    node: string,
+    key: string,
+    nodes?: readonly string[],
+  ): Promise<ReadResult | undefined> {
+    const client = this.#store.clientAt(node, { timeoutMs: TIMEOUT_MS, ...(nodes && { nodes }) });
     if (this.#isAnyRecovering) this.#cover("read while a node recovers");
     const found = await this.#store.run(client.get(key)).catch((error: unknown) => {
       if (!(error instanceof UnavailableError)) throw error;
@@ -179,6 +195,70 @@ class NodesRun {
     await this.#store.clock.advance(integerBetween(this.#random, 0, 60));
     if (this.#random.next() < 0.5) await this.#crash([peer]);
     for (const key of KEYS.slice(0, 3)) await this.#read(node, key);
+  }
+
+  /** Starts one node alone, and then adds the others, which may not reach it at first. */
+  async #grow(): Promise<void> {
+    const first = pick(this.#random, NODES);
+    this.#cover("growth");
+    for (const [value, key] of await this.#fillAlone(first, "early")) {
+      this.#written.set(value, key);
+      this.#required.set(value, key);
+    }
+    if (this.#random.next() < 0.5) this.#isolate(first);
+    for (const node of NODES) await this.#start(node);
+    for (const key of KEYS.slice(-3)) await this.#read(pick(this.#random, NODES), key);
+  }
+
+  /** Runs a store of one node, and returns the key of each value that it wrote. */
+  async #fillAlone(node: string, prefix: string): Promise<ReadonlyMap<string, string>> {
+    const store = this.#store;
+    const values = new Map(KEYS.map((key) => [`${prefix} ${key}.`, key]));
+    await store.start(node, { nodes: [node] });
+    const client = store.clientAt(node, { nodes: [node] });
+    for (const [value, key] of values) await store.run(client.put(key, value));
+    await store.stop(node);
+    return values;
+  }
+
+  /** A node runs on the disk of another store until it notices, and then on its own again. */
+  async #swapDisk(node: string): Promise<void> {
+    const store = this.#store;
+    // Lets every node learn the cluster ID.
+    await this.#checkConvergence();
+    this.#cover("directory of another store");
+    this.#trace.record(node, "gets the disk of another store", "");
+    const other = `other${this.#step}`;
+    for (const value of (await this.#fillAlone(other, other)).keys()) this.#forbidden.add(value);
+    const own = store.disks.get(node)!;
+    await store.stop(node);
+    store.disks.set(node, store.disks.get(other)!);
+    this.#isolate(pick(this.#random, NODES));
+    const { promise: failure, resolve: onFailure } = Promise.withResolvers<Error>();
+    await store.start(node, { syncEveryMs: SYNC_EVERY_MS, onFailure });
+    for (const key of KEYS.slice(0, 3)) await this.#read(pick(this.#random, NODES), key);
+    store.network.heal();
+    await store.clock.advance(MAX_CONVERGENCE_SECONDS * 1_000);
+    if (!(await Promise.race([failure, Promise.resolve(undefined)]))) {
+      throw new Error(`${node} keeps running on the disk of another store`);
+    }
+    await store.stop(node);
+    store.disks.set(node, own);
+    await this.#start(node);
+  }
+
+  /** A client that lists one node gets the guarantees of a majority, or no result. */
+  async #useOneAddress(node: string): Promise<void> {
+    const [key, value] = [pick(this.#random, KEYS), `v${this.#step}`];
+    const client = this.#store.clientAt(node, { nodes: [node], timeoutMs: TIMEOUT_MS });
+    this.#cover("client with one address");
+    const written = await this.#store.run(client.put(key, value));
+    if (written.kind !== "rejected") this.#written.set(value, key);
+    if (written.kind === "written") {
+      if (written.copies < 2) throw new Error(`${value} counts as written with one copy`);
+      this.#required.set(value, key);
+    }
+    for (const each of KEYS) await this.#read(node, each, [node]);
   }
 
   async #backUp(node: string): Promise<void> {
@@ -274,7 +354,7 @@ class NodesRun {
   }
 
   async #checkNode(node: string): Promise<void> {
-    const client = this.#store.clientAt(node, { nodes: [node] });
+    const client = this.#store.clientAt(node, { nodes: [node], copies: 1 });
     for (const key of KEYS) this.#check(node, key, (await this.#store.run(client.get(key))).values);
   }
 

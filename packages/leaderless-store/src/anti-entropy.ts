@@ -4,6 +4,7 @@ import { messageOf } from "@quorate/runtime/options/internal";
 import { TransportError } from "@quorate/transport";
 import { FullCopy } from "./core/full-copy.ts";
 import { Recovery } from "./core/recovery.ts";
+import { isEmpty } from "./core/seen.ts";
 import { type Change, type Context, find, NO_CONTEXT } from "./core/versions.ts";
 import { LeaderlessError } from "./leaderless-error.ts";
 import type { MissingResponse } from "./protocol.ts";
@@ -127,19 +128,29 @@ export class AntiEntropy {
     this.#stored.replica.isBeingCopied = this.#copyingPeers.size > 0;
   }
 
-  /** Records that a peer is recovering. Returns whether it created the store with this node. */
-  recordRecoveringPeer(peer: string, incarnation: string): boolean {
-    this.#observe(peer, incarnation, true);
-    return this.#recovery.isInitialMember(peer, incarnation);
+  /** A peer that has seen no write needs no sync, so a new store forms as its last node starts. */
+  recordEmptyPeer(peer: string, recovering: boolean): void {
+    if (!this.#stored.isRecovering || !this.#remote.peers.includes(peer)) return;
+    this.#recovery.recordSync(peer, recovering);
+    this.#finishRecoveryIfComplete();
+  }
+
+  /** Exchanges cluster IDs with the peers, and finds out which of them are empty. */
+  probe(peers: readonly string[]): void {
+    for (const peer of peers) {
+      this.#remote
+        .status(peer, isEmpty(this.#stored.replica.seen))
+        .then(({ seen, recovering }) => isEmpty(seen) && this.recordEmptyPeer(peer, recovering))
+        .catch((error) => this.#report(error));
+    }
   }
 
   async #runRound(round: number): Promise<void> {
     const { replica } = this.#stored;
     const { peers } = this.#remote;
     const idle = peers.filter((each) => !this.#syncs.has(each));
-    if (this.#stored.isRecovering) {
-      for (const peer of idle) this.#probe(peer).catch((error) => this.#report(error));
-    }
+    this.#remote.identity?.createIfDue();
+    if (round === 0 || this.#stored.isRecovering) this.probe(idle);
     const peer = peers[round % peers.length];
     if (peer && idle.includes(peer)) {
       const sync = this.#startSync(peer).finally(() => this.#syncs.delete(peer));
@@ -152,20 +163,6 @@ export class AntiEntropy {
     replica.forget(peers.map((each) => this.#peerClocks.get(each) ?? NO_CONTEXT));
     this.#updateCopyingPeers();
     for (const _ of replica.prune()) await this.#nextTurn();
-  }
-
-  /** Finds out whether the peer is empty too, which means that the store may be new. */
-  async #probe(peer: string): Promise<void> {
-    const status = await this.#remote.status(peer, this.#stored.replica.actor);
-    if (status.isInitialMember) this.#recovery.confirmNewStore();
-    this.#observe(peer, status.incarnation, status.recovering);
-  }
-
-  #observe(peer: string, incarnation: string, recovering: boolean): void {
-    const { peers } = this.#remote;
-    if (!this.#stored.isRecovering || !peers.includes(peer)) return;
-    this.#recovery.observe(peer, incarnation, recovering, peers);
-    this.#finishRecoveryIfComplete();
   }
 
   #finishRecoveryIfComplete(): void {

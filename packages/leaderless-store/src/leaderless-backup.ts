@@ -63,7 +63,7 @@ type NodeStatus = StatusResponse & { readonly node: string };
 
 function statusOfMajority(client: LeaderlessClient): Promise<readonly NodeStatus[]> {
   const { remote } = client;
-  return client.readQuorum(majorityOf(remote.names.length), (node) => remote.status(node));
+  return client.readQuorum(undefined, (node) => remote.status(node));
 }
 
 function digestOf(statuses: readonly StatusResponse[]): string {

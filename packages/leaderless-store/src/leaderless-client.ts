@@ -8,13 +8,14 @@ import {
 } from "@quorate/runtime/options/internal";
 import { type Transport, TransportError } from "@quorate/transport";
 import { wasNotSent } from "@quorate/transport/internal";
-import { isReadQuorum, majorityOf } from "./core/recovery.ts";
+import { type Tally, tally } from "./core/read-quorum.ts";
+import { majorityOf } from "./core/recovery.ts";
 import { type Context, contextOf, find, merge, NO_VERSIONS } from "./core/versions.ts";
 import { CONTEXT } from "./encoded-changes.ts";
 import { LeaderlessError, UnavailableError, validate } from "./leaderless-error.ts";
 import { mergeKeyPages, readKeyPage } from "./list-keys.ts";
 import { clientMetrics, type LeaderlessClientMetrics } from "./metrics.ts";
-import type { WriteRequest } from "./protocol.ts";
+import type { Standing, WriteRequest } from "./protocol.ts";
 import { NODES, RemoteNodes } from "./remote-nodes.ts";
 
 /** Options for `createLeaderlessClient`. */
@@ -33,7 +34,7 @@ export interface LeaderlessClientOptions {
   /**
    * Default for `CallOptions.copies`.
    *
-   * @default a majority
+   * @default a majority of `nodes`, or of the nodes' own list if that is longer
    */
   readonly copies?: number;
   /**
@@ -169,16 +170,17 @@ export class LeaderlessClient {
    */
   async get(key: string, options?: CallOptions): Promise<ReadResult> {
     key = checkedKey(key);
-    const { copies = this.#defaultCopies } = validate.options("get", options, READ_RULES);
+    const { copies = this.#options.copies } = validate.options("get", options, READ_RULES);
     const responses = await this.readQuorum(copies, (node) => this.remote.get(node, key));
     const versions = responses.reduce(merge, NO_VERSIONS);
     const { siblings } = versions;
+    const clusterId = responses.find((response) => response.clusterId)?.clusterId;
     for (const response of responses) {
       // Read repair. A dot is the ID of a write, so these are the values that the node is missing.
       // With none missing, a different count means that it still has replaced values.
       const dots = siblings.map(({ dot }) => dot).filter((dot) => !find(response, dot));
       if (dots.length === 0 && response.siblings.length === siblings.length) continue;
-      this.remote.replicate(response.node, [{ key, dots, versions }]).catch(() => {});
+      this.remote.repair(response.node, { key, dots, versions }, clusterId).catch(() => {});
     }
     const context = JSON.stringify(contextOf(siblings));
     const values = siblings.map(({ value }) => value);
@@ -198,7 +200,7 @@ export class LeaderlessClient {
     let after: string | undefined;
     do {
       const start = after;
-      const pages = await this.readQuorum(copies ?? this.#defaultCopies, (node) =>
+      const pages = await this.readQuorum(copies ?? this.#options.copies, (node) =>
         readKeyPage(this.remote, node, start),
       );
       const { keys, end } = mergeKeyPages(pages);
@@ -249,26 +251,38 @@ export class LeaderlessClient {
   /**
    * Sends a request to all nodes, and resolves when the responses form a read quorum.
    *
+   * @param wanted The number of nodes, or undefined for a majority.
    * @internal
    */
-  async readQuorum<Response extends { readonly recovering: boolean }>(
-    copies: number,
+  async readQuorum<Response extends Standing>(
+    wanted: number | undefined,
     request: (node: string) => Promise<Response>,
   ): Promise<readonly From<Response>[]> {
     this.#counts.reads++;
     const deadline = this.#clock.now() + this.#options.timeoutMs;
     for (;;) {
-      const nodes = this.remote.names;
-      const { responses, failure } = await this.#collect(nodes, copies, deadline, request);
-      if (isReadQuorum(responses, copies, nodes.length)) return responses;
+      const listed = this.remote.names;
+      const { responses, copies, nodes, isQuorum, failure } = await this.#collect(
+        listed,
+        wanted,
+        deadline,
+        request,
+      );
+      if (isQuorum) return responses;
       if (responses.length < copies) {
-        const count = `${responses.length} of the required ${copies} nodes responded in time`;
+        const reasons = [`${responses.length} of the required ${copies} nodes responded in time`];
+        if (failure) reasons.push(failure);
+        if (nodes > listed.length) {
+          reasons.push(
+            `the store has ${nodes} nodes, so add the others to nodes: ${listed.join(", ")}`,
+          );
+        }
         this.#counts.failedReads++;
-        throw new UnavailableError(failure ? `${count}; ${failure}` : count);
+        throw new UnavailableError(reasons.join("; "));
       }
       // Enough nodes responded, but some are recovering: they started with an empty disk and may
       // miss writes. A read from a minority prefers availability, so it accepts them.
-      if (copies < majorityOf(nodes.length)) return responses;
+      if (copies < majorityOf(nodes)) return responses;
       if (this.#clock.now() + RECOVERY_POLL_MS >= deadline) {
         const names = responses.flatMap(({ node, recovering }) => (recovering ? [node] : []));
         this.#counts.failedReads++;
@@ -281,12 +295,12 @@ export class LeaderlessClient {
     }
   }
 
-  async #collect<Response extends { readonly recovering: boolean }>(
+  async #collect<Response extends Standing>(
     nodes: readonly string[],
-    copies: number,
+    copies: number | undefined,
     deadline: number,
     request: (node: string) => Promise<Response>,
-  ): Promise<{ readonly responses: From<Response>[]; readonly failure: string | undefined }> {
+  ): Promise<Tally<From<Response>> & { readonly failure: string | undefined }> {
     const responses: From<Response>[] = [];
     let failure: string | undefined;
     const { promise: quorum, resolve: onQuorum } = Promise.withResolvers<void>();
@@ -294,7 +308,7 @@ export class LeaderlessClient {
       try {
         responses.push({ ...(await request(node)), node });
         this.#unresponsive.delete(node);
-        if (isReadQuorum(responses, copies, nodes.length)) onQuorum();
+        if (tally(responses, copies, nodes.length).isQuorum) onQuorum();
       } catch (error) {
         this.#unresponsive.add(node);
         failure = `${node} failed: ${messageOf(error)}`;
@@ -302,24 +316,24 @@ export class LeaderlessClient {
     });
     const finished = Promise.race([quorum, Promise.all(requests)]);
     await pause(this.#clock, deadline - this.#clock.now(), [], finished);
-    return { responses: [...responses], failure };
-  }
-
-  get #defaultCopies(): number {
-    return this.#options.copies ?? majorityOf(this.remote.names.length);
+    const counted = tally(responses, copies, nodes.length);
+    const foreign = responses.find((response) => !counted.responses.includes(response));
+    if (foreign) failure = `${foreign.node} has the data of another cluster`;
+    return { ...counted, failure };
   }
 
   async #write(
     key: string,
     value: Uint8Array | undefined,
-    { context = "{}", copies = this.#defaultCopies }: WriteOptions,
+    { context = "{}", copies = this.#options.copies }: WriteOptions,
   ): Promise<WriteOutcome> {
     const request: WriteRequest = {
       kind: "write",
       key: checkedKey(key),
       value,
       context: checkedContext(context),
-      copies,
+      copies: copies ?? majorityOf(this.remote.names.length),
+      needsMajority: copies === undefined,
       timeoutMs: this.#options.timeoutMs,
     };
     if (value && value.length > this.remote.maxMessageBytes) {
@@ -336,7 +350,8 @@ export class LeaderlessClient {
             reason: response.isTooLarge ? "too-large" : "full",
           });
         }
-        const isWritten = response.copies >= copies;
+        const required = copies ?? Math.max(request.copies, majorityOf(response.nodes ?? 1));
+        const isWritten = response.copies >= required;
         return this.#counted({ kind: isWritten ? "written" : "unknown", copies: response.copies });
       } catch (error) {
         const code = error instanceof TransportError ? error.code : "";

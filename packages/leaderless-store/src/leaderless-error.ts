@@ -7,8 +7,14 @@ import { Validator } from "@quorate/runtime/options/internal";
  * - `invalid-data`: a message, log record, backup or stored set is malformed.
  * - `interrupted`: data changed or a node restarted during a transfer. Start the transfer again.
  * - `not-empty`: the target of a restore already holds keys.
+ * - `wrong-directory`: the node's data belongs to another store than that of its peers.
  */
-export type LeaderlessErrorCode = "invalid-option" | "invalid-data" | "interrupted" | "not-empty";
+export type LeaderlessErrorCode =
+  | "invalid-option"
+  | "invalid-data"
+  | "interrupted"
+  | "not-empty"
+  | "wrong-directory";
 
 /** An error of this package other than `UnavailableError`. Check `code` to tell the cases apart. */
 export class LeaderlessError extends QuorateError<LeaderlessErrorCode> {

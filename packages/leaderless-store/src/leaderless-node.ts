@@ -15,7 +15,8 @@ import { is, type OptionRules, required } from "@quorate/runtime/options/interna
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Transport } from "@quorate/transport";
 import { AntiEntropy, SYNC_TIMEOUT_MS } from "./anti-entropy.ts";
-import { validate } from "./leaderless-error.ts";
+import { ClusterIdentity } from "./cluster-identity.ts";
+import { LeaderlessError, validate } from "./leaderless-error.ts";
 import type { LeaderlessNodeMetrics } from "./metrics.ts";
 import { reportsOf } from "./node-reports.ts";
 import { protocolOf } from "./protocol.ts";
@@ -59,7 +60,8 @@ export interface LeaderlessNodeOptions {
    */
   readonly syncEveryMs?: number;
   /**
-   * Called once if a disk write fails. The node then stops serving requests and stops syncing.
+   * Called once if a disk write fails, or with `wrong-directory` if the data belongs to another
+   * store than that of most nodes. The node then stops serving requests and stops syncing.
    *
    * @default emits a process warning with the code `QUORATE_NODE_FAILED`
    */
@@ -157,7 +159,10 @@ export async function startReplica(
     syncEveryMs: 1_000,
     ...options,
     onFailure(error: Error) {
-      stopReason = `${stopped}, because it cannot write to ${options.directory}: ${error.message}; free space or replace the disk, then restart it`;
+      stopReason =
+        error instanceof LeaderlessError && error.code === "wrong-directory"
+          ? `${stopped} using ${options.directory}, because ${error.message}`
+          : `${stopped}, because it cannot write to ${options.directory}: ${error.message}; free space or replace the disk, then restart it`;
       const fields = { node: dependencies.transport.nodeId, err: error };
       if (!options.onFailure) emitFailure("QUORATE_NODE_FAILED", stopReason, fields);
       return options.onFailure?.(error);
@@ -192,7 +197,7 @@ async function start(
   cleanup: CleanupStack,
 ): Promise<Pick<RunningReplica, "stored" | "antiEntropy">> {
   const { directory, maxBytes, maxValues } = options;
-  const { transport, clock, fileSystem, sizes } = dependencies;
+  const { transport, clock, random, fileSystem, sizes } = dependencies;
   const stopping = new AbortController();
   const { signal } = stopping;
   setMaxListeners(0, signal);
@@ -206,8 +211,17 @@ async function start(
   cleanup.add(() => stored.close().catch(() => {}));
 
   const antiEntropy = new AntiEntropy({ stored, remote, clock, signal });
+  const identity = new ClusterIdentity({
+    nodeId: transport.nodeId,
+    stored,
+    random,
+    peers: () => remote.peers,
+    created: () => antiEntropy.probe(remote.peers),
+    outvoted: (error) => fail(error),
+  });
+  remote.identity = identity;
   const limits = { maxBytes, maxValues, pageBytes: sizes.pageBytes };
-  const handler = new RequestHandler(limits, { stored, remote, antiEntropy, clock });
+  const handler = new RequestHandler(limits, { stored, remote, antiEntropy, identity, clock });
   const inFlight = new Set<Promise<unknown>>();
   const unsubscribe = transport.onRequest(protocolOf(options.name), (from, message) => {
     const response = handler.handle(from, message);
@@ -218,12 +232,14 @@ async function start(
   });
   const failureListeners = new Listeners<[error: Error]>();
   failureListeners.add(options.onFailure);
-  stored.onFailure = (error) => {
-    // Memory is now ahead of the disk, so the node must not serve it.
+  const fail = (error: Error): void => {
+    if (signal.aborted) return;
     unsubscribe();
     stopping.abort();
     failureListeners.emit(error);
   };
+  // Memory is then ahead of the disk, so the node must not serve it.
+  stored.onFailure = fail;
   const syncing = outsideTraces(() => antiEntropy.run(options.syncEveryMs));
   cleanup.add(async () => {
     unsubscribe();

@@ -1,13 +1,11 @@
 import { precedes } from "./core/key-table.ts";
 import { merge, type Versions } from "./core/versions.ts";
 import { LeaderlessError } from "./leaderless-error.ts";
-import type { KeysResponse } from "./protocol.ts";
+import type { KeysResponse, Standing } from "./protocol.ts";
 import type { RemoteNodes } from "./remote-nodes.ts";
 
 /** One node's page of keys. */
-export interface KeyPage extends KeysResponse {
-  readonly recovering: boolean;
-}
+export interface KeyPage extends KeysResponse, Standing {}
 
 /** Reads the keys that follow `after`, as many as `PAGE_BYTES` allows. */
 export async function readKeyPage(
@@ -17,9 +15,9 @@ export async function readKeyPage(
 ): Promise<KeyPage> {
   // A page does not say whether its node is recovering, so the status is read first. It stays valid
   // for the page, because a node that has recovered does not relapse without a restart.
-  const { incarnation, recovering } = await remote.status(node);
+  const { incarnation, recovering, clusterId, nodes } = await remote.status(node);
   const page = await remote.keys(node, after);
-  if (page.incarnation === incarnation) return { ...page, recovering };
+  if (page.incarnation === incarnation) return { ...page, recovering, clusterId, nodes };
   throw new LeaderlessError("interrupted", `node ${node} restarted while it listed its keys`);
 }
 

@@ -22,6 +22,19 @@ export function protocolOf(store = "store"): string {
   return `quorate/leaderless/${store}`;
 }
 
+/** The sender's store. Every message of a node has these fields, except in release 0.3.0. */
+export interface Origin {
+  /** Absent until the store has an ID. A read repair has the ID of the nodes that were read. */
+  readonly clusterId?: number | undefined;
+  /** Number of nodes in the sender's list. */
+  readonly nodes?: number | undefined;
+}
+
+/** The part of a response that decides whether it counts toward a read quorum. */
+export interface Standing extends Origin {
+  readonly recovering: boolean;
+}
+
 /** The encodings that a requester accepts in the response. */
 export interface Accepts {
   readonly deflate?: boolean;
@@ -37,6 +50,8 @@ export interface WriteRequest {
   readonly context: Context;
   /** Number of disks to wait for. */
   readonly copies: number;
+  /** Also waits for a majority of the nodes in the receiver's list. */
+  readonly needsMajority: boolean;
   readonly timeoutMs: number;
 }
 
@@ -73,15 +88,13 @@ export type Request =
       /** Limits that page to fewer bytes than usual. */
       readonly maxBytes?: number | undefined;
     }
-  /** A recovering node passes its own incarnation. */
-  | { readonly kind: "status"; readonly recoveringAs?: string | undefined };
+  /** `isEmpty`: the requester is a node that has seen no write. */
+  | { readonly kind: "status"; readonly isEmpty: boolean };
 
-export interface GetResponse extends Versions {
-  readonly recovering: boolean;
-}
+export interface GetResponse extends Versions, Standing {}
 
 export type WriteResponse =
-  | { readonly kind: "written"; readonly copies: number }
+  | ({ readonly kind: "written"; readonly copies: number } & Origin)
   /** Nothing was written. `isTooLarge`: the value alone exceeds the limit for a key. */
   | { readonly kind: "full"; readonly isTooLarge?: boolean };
 
@@ -102,11 +115,8 @@ export interface CopyResponse extends Page, CopySource {
 /** A page of keys with empty values. */
 export type KeysResponse = Omit<CopyResponse, "evictions">;
 
-export interface StatusResponse {
+export interface StatusResponse extends Standing {
   readonly incarnation: string;
-  readonly recovering: boolean;
-  /** Whether the requester was part of the empty majority that created the store. */
-  readonly isInitialMember: boolean;
   readonly seen: SeenState;
   /** Number of keys. */
   readonly size: number;
@@ -132,6 +142,7 @@ export function parseRequest(message: unknown, from: string): Request {
         value: value === undefined ? undefined : parseBytes("value", value),
         context: parseContext(fields["context"]),
         copies: parseNumber("copies", fields["copies"]),
+        needsMajority: fields["needsMajority"] === true,
         timeoutMs: parseNumber("timeoutMs", fields["timeoutMs"]),
       };
     case "take":
@@ -156,10 +167,18 @@ export function parseRequest(message: unknown, from: string): Request {
         maxBytes: maxBytes === undefined ? undefined : parseNumber("maxBytes", maxBytes),
       };
     case "status":
-      return { kind, recoveringAs: parseIncarnation(fields["recoveringAs"]) };
+      return { kind, isEmpty: fields["isEmpty"] === true };
     default:
       throw new LeaderlessError("invalid-data", `unknown request kind ${describeValue(kind)}`);
   }
+}
+
+export function parseOrigin(message: unknown): Origin {
+  const { clusterId, nodes } = parseObject("a message", message);
+  return {
+    clusterId: clusterId === undefined ? undefined : parseNumber("clusterId", clusterId),
+    nodes: nodes === undefined ? undefined : parseNumber("nodes", nodes),
+  };
 }
 
 export function parseGetResponse(message: unknown): GetResponse {
@@ -168,6 +187,7 @@ export function parseGetResponse(message: unknown): GetResponse {
     siblings: parseSiblings(siblings, true),
     context: parseContext(context),
     recovering: recovering === true,
+    ...parseOrigin(message),
   };
 }
 
@@ -175,7 +195,7 @@ export function parseWriteResponse(message: unknown): WriteResponse {
   const { kind, copies, isTooLarge } = parseObject("a response", message);
   if (kind === "full") return { kind, isTooLarge: isTooLarge === true };
   validateData.argument("kind", kind, WRITTEN);
-  return { kind: "written", copies: parseNumber("copies", copies) };
+  return { kind: "written", copies: parseNumber("copies", copies), ...parseOrigin(message) };
 }
 
 export function parseMissingResponse(message: unknown, from: string): MissingResponse {
@@ -216,7 +236,7 @@ export function parseStatusResponse(message: unknown): StatusResponse {
   return {
     incarnation: parseString("incarnation", fields["incarnation"]),
     recovering: fields["recovering"] === true,
-    isInitialMember: fields["isInitialMember"] === true,
+    ...parseOrigin(message),
     seen: parseSeen(fields["seen"]),
     size: parseNumber("size", fields["size"]),
   };
@@ -225,10 +245,6 @@ export function parseStatusResponse(message: unknown): StatusResponse {
 /** A number stands for its decimal string, because JavaScript programs use numeric IDs as keys. */
 function parseKey(key: unknown): string {
   return typeof key === "number" ? String(key) : parseString("key", key);
-}
-
-function parseIncarnation(value: unknown): string | undefined {
-  return value === undefined ? undefined : parseString("incarnation", value);
 }
 
 function parseCopySource(

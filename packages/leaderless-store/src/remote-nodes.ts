@@ -1,5 +1,6 @@
 import { is, type Rule } from "@quorate/runtime/options/internal";
 import type { RequestOptions, Transport } from "@quorate/transport";
+import type { ClusterIdentity } from "./cluster-identity.ts";
 import { decode, encode } from "./codec.ts";
 import { PAGE_BYTES } from "./core/page.ts";
 import type { SeenState } from "./core/seen.ts";
@@ -11,10 +12,12 @@ import {
   type GetResponse,
   type KeysResponse,
   type MissingResponse,
+  type Origin,
   parseCopyResponse,
   parseGetResponse,
   parseKeysResponse,
   parseMissingResponse,
+  parseOrigin,
   parseStatusResponse,
   parseWriteResponse,
   protocolOf,
@@ -55,6 +58,8 @@ export const NODES: Rule = is.either({ ...NAMES, expected: "an array of names" }
  * are too large for its response. They are fetched here, so callers never see `OMITTED`.
  */
 export class RemoteNodes {
+  /** Set by a node, whose requests must not reach or come back from another store. */
+  identity: ClusterIdentity | undefined;
   readonly #nodes: NodeNames;
   readonly #protocol: string;
   readonly #transport: Transport;
@@ -115,6 +120,11 @@ export class RemoteNodes {
     await this.#request(node, { kind: "take", changes }, limits);
   }
 
+  /** Sends a change that was read from the store `clusterId`. Another store ignores it. */
+  async repair(node: string, change: Change, clusterId: number | undefined): Promise<void> {
+    await this.#request(node, { kind: "take", changes: [change], clusterId });
+  }
+
   /** Requests a page of the writes that `node` has and `seen` does not cover. */
   async missing(node: string, seen: SeenState, parts?: Parts): Promise<MissingResponse> {
     const request: Request = {
@@ -141,8 +151,8 @@ export class RemoteNodes {
     return page;
   }
 
-  async status(node: string, recoveringAs?: string): Promise<StatusResponse> {
-    return parseStatusResponse(await this.#request(node, { kind: "status", recoveringAs }));
+  async status(node: string, isEmpty = false): Promise<StatusResponse> {
+    return parseStatusResponse(await this.#request(node, { kind: "status", isEmpty }));
   }
 
   #copyRequest(after: string | undefined): PageRequest & { readonly kind: "copy" } {
@@ -251,9 +261,18 @@ export class RemoteNodes {
     }
   }
 
-  async #request(node: string, request: Request, limits?: RequestOptions): Promise<unknown> {
+  async #request(
+    node: string,
+    request: Request & Origin,
+    limits?: RequestOptions,
+  ): Promise<unknown> {
     const options = limits ? { ...this.#options, ...limits } : this.#options;
-    return decode(await this.#transport.request(node, this.#protocol, encode(request), options));
+    const { identity } = this;
+    const message = encode({ ...request, ...identity?.origin });
+    const response = decode(await this.#transport.request(node, this.#protocol, message, options));
+    const origin = parseOrigin(response);
+    if (!identity || identity.accepts(node, origin)) return response;
+    throw identity.mismatch([node], origin.clusterId!);
   }
 }
 

@@ -1,7 +1,7 @@
 /**
  * The records of a node's log:
  *
- * - `clock`: a `ClockState` and the flag `recovering`. A log starts with one.
+ * - `clock`: a `ClockState`, the flag `recovering` and any `clusterId`. A log starts with one.
  * - `entries`: the state of some keys, which replaces their previous state.
  * - `recent`: a part of the index of recent writes.
  * - `fragment`: part `index` of the `count` parts of a very large record.
@@ -22,6 +22,7 @@ import {
   parseChanges,
   parseContext,
   parseDot,
+  parseNumber,
   parseObject,
   parseSeen,
   parseStoredKey,
@@ -30,6 +31,13 @@ import { LeaderlessError } from "./leaderless-error.ts";
 
 /** Bytes to replay in one turn of the event loop. */
 const TURN_BYTES = 2 ** 17;
+
+/** The state that a log holds apart from the replica. */
+export interface Replayed {
+  readonly logBytes: number;
+  readonly isRecovering: boolean;
+  readonly clusterId: number | undefined;
+}
 
 /**
  * Loads a log into an empty replica.
@@ -41,7 +49,7 @@ export async function replay(
   replica: Replica,
   directory: string,
   clock: Clock,
-): Promise<{ readonly logBytes: number; readonly isRecovering: boolean }> {
+): Promise<Replayed> {
   const reader = new RecordReader(replica);
   let logBytes = 0;
   let turnEnd = TURN_BYTES;
@@ -58,12 +66,13 @@ export async function replay(
     // A virtual clock would run ahead while this waits for the real event loop.
     if (clock === systemClock) await setImmediate();
   }
-  return { logBytes, isRecovering: reader.isRecovering };
+  return { logBytes, isRecovering: reader.isRecovering, clusterId: reader.clusterId };
 }
 
 class RecordReader {
   /** An empty log means a new or lost disk. */
   isRecovering = true;
+  clusterId: number | undefined;
   readonly #replica: Replica;
   #fragments: Uint8Array[] = [];
   #isInFirstSnapshot = false;
@@ -75,12 +84,13 @@ class RecordReader {
   read(bytes: Uint8Array, isFirst: boolean): void {
     const replica = this.#replica;
     const record = parseObject("a record", decode(bytes));
-    const { entries, clock, recovering, recent, fragment } = record;
+    const { entries, clock, recovering, clusterId, recent, fragment } = record;
     if (entries) {
       for (const change of parseChanges(entries)) replica.restore(change);
     } else if (clock) {
       replica.restoreClock(parseClockState(clock));
       this.isRecovering = recovering !== false;
+      if (clusterId !== undefined) this.clusterId = parseNumber("clusterId", clusterId);
     } else if (recent) {
       replica.restoreRecent(parseRecent(recent));
     } else if (fragment) {

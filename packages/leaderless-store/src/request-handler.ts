@@ -1,7 +1,9 @@
 import { type Clock, pause } from "@quorate/runtime";
 import type { AntiEntropy } from "./anti-entropy.ts";
+import type { ClusterIdentity } from "./cluster-identity.ts";
 import { decode, encode } from "./codec.ts";
 import { encodedBytes, fillPage, type PageLimit } from "./core/page.ts";
+import { majorityOf } from "./core/recovery.ts";
 import { countedBytes } from "./core/replica.ts";
 import type { SeenState } from "./core/seen.ts";
 import { type Change, find } from "./core/versions.ts";
@@ -10,6 +12,7 @@ import { LeaderlessError } from "./leaderless-error.ts";
 import {
   type Accepts,
   type CopyRequest,
+  parseOrigin,
   parseRequest,
   type Request,
   type StatusResponse,
@@ -33,6 +36,7 @@ interface Dependencies {
   readonly stored: StoredReplica;
   readonly remote: RemoteNodes;
   readonly antiEntropy: AntiEntropy;
+  readonly identity: ClusterIdentity;
   readonly clock: Clock;
 }
 
@@ -42,20 +46,29 @@ export class RequestHandler {
   readonly #stored: StoredReplica;
   readonly #remote: RemoteNodes;
   readonly #antiEntropy: AntiEntropy;
+  readonly #identity: ClusterIdentity;
   readonly #clock: Clock;
 
-  constructor(limits: Limits, { stored, remote, antiEntropy, clock }: Dependencies) {
+  constructor(limits: Limits, { stored, remote, antiEntropy, identity, clock }: Dependencies) {
     this.#limits = limits;
     this.#stored = stored;
     this.#remote = remote;
     this.#antiEntropy = antiEntropy;
+    this.#identity = identity;
     this.#clock = clock;
   }
 
   /** @throws {LeaderlessError} `invalid-data` if the request is malformed. Nothing is changed. */
   async handle(from: string, message: Uint8Array): Promise<Uint8Array> {
-    const request = parseRequest(decode(message), from);
-    return encode(await this.#respond(from, request), "deflate" in request && request.deflate);
+    const fields = decode(message);
+    const request = parseRequest(fields, from);
+    // The sender of a request from another store learns that from the origin of the response.
+    const isAccepted = this.#identity.accepts(from, parseOrigin(fields));
+    const response = isAccepted ? await this.#respond(from, request) : {};
+    return encode(
+      { ...response, ...this.#identity.origin },
+      "deflate" in request && request.deflate,
+    );
   }
 
   #respond(from: string, request: Request): object | Promise<object> {
@@ -74,7 +87,7 @@ export class RequestHandler {
       case "value":
         return this.#value(request);
       case "status":
-        return this.#status(from, request.recoveringAs);
+        return this.#status(from, request.isEmpty);
     }
   }
 
@@ -95,8 +108,10 @@ export class RequestHandler {
     return { value: value.subarray(offset, end), length: value.length };
   }
 
-  async #write({ key, value, context, copies, timeoutMs }: WriteRequest): Promise<WriteResponse> {
+  async #write(request: WriteRequest): Promise<WriteResponse> {
+    const { key, value, context, needsMajority, timeoutMs } = request;
     const { peers } = this.#remote;
+    const copies = Math.max(request.copies, needsMajority ? majorityOf(peers.length + 1) : 1);
     const change = this.#stored.replica.prepareWrite(key, value, context);
     const rejection = value && this.#checkLimits(change);
     if (rejection) return rejection;
@@ -191,12 +206,11 @@ export class RequestHandler {
     return { changes: packChanges(changes, false), isLast, incarnation, clock };
   }
 
-  #status(from: string, recoveringAs: string | undefined): StatusResponse {
-    const isInitialMember =
-      recoveringAs !== undefined && this.#antiEntropy.recordRecoveringPeer(from, recoveringAs);
+  #status(from: string, isEmpty: boolean): StatusResponse {
+    if (isEmpty) this.#antiEntropy.recordEmptyPeer(from, true);
     const { replica, isRecovering: recovering } = this.#stored;
     const { actor: incarnation, seen, size } = replica;
-    return { incarnation, recovering, isInitialMember, seen, size };
+    return { incarnation, recovering, seen, size };
   }
 
   /** A page fills at most half of a message, which leaves room for the node's vector clock. */

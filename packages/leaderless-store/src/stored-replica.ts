@@ -7,7 +7,7 @@ import type { RecentWrite } from "./core/recent-writes.ts";
 import { Replica } from "./core/replica.ts";
 import type { Change } from "./core/versions.ts";
 import { packChanges } from "./encoded-changes.ts";
-import { replay } from "./replay.ts";
+import { replay, type Replayed } from "./replay.ts";
 
 const MIB = 2 ** 20;
 /** Estimated size of a value in the log, in addition to its own bytes. */
@@ -51,6 +51,7 @@ export class StoredReplica {
   readonly #wal: Wal;
   readonly #sizes: Sizes;
   #isRecovering: boolean;
+  #clusterId: number | undefined;
   #logBytes: number;
   #queuedBytes = 0;
   #lastAppend: Promise<unknown> = Promise.resolve();
@@ -65,13 +66,14 @@ export class StoredReplica {
     replica: Replica,
     wal: Wal,
     sizes: Sizes,
-    { logBytes, isRecovering }: { readonly logBytes: number; readonly isRecovering: boolean },
+    { logBytes, isRecovering, clusterId }: Replayed,
   ) {
     this.replica = replica;
     this.#wal = wal;
     this.#sizes = sizes;
     this.#logBytes = logBytes;
     this.#isRecovering = isRecovering;
+    this.#clusterId = clusterId;
   }
 
   /** Each start gets a random actor, so a lost or restored disk never causes a dot to be reused. */
@@ -98,6 +100,10 @@ export class StoredReplica {
   /** Whether the node started with an empty disk and has not caught up yet. */
   get isRecovering(): boolean {
     return this.#isRecovering;
+  }
+
+  get clusterId(): number | undefined {
+    return this.#clusterId;
   }
 
   /** Resolves when the running compaction, if any, has finished. */
@@ -129,6 +135,11 @@ export class StoredReplica {
 
   async saveClock(): Promise<void> {
     await this.#append(this.#clockRecord());
+  }
+
+  saveClusterId(id: number): Promise<void> {
+    this.#clusterId = id;
+    return this.saveClock();
   }
 
   finishRecovery(): Promise<void> {
@@ -215,7 +226,8 @@ export class StoredReplica {
   }
 
   #clockRecord(): Uint8Array {
-    return encode({ clock: this.replica.clockState, recovering: this.#isRecovering });
+    const { clockState: clock } = this.replica;
+    return encode({ clock, recovering: this.#isRecovering, clusterId: this.#clusterId });
   }
 
   #append(record: Uint8Array): Promise<number> {

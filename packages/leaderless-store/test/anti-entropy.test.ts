@@ -135,7 +135,7 @@ async function catchUpWithLargeKey(intercept) {
     intercept(decode(message), (sent) => request(peer, protocol, encode(sent), options), options);
   store.network.heal();
   await store.clock.advance(700_000);
-  const { values } = await store.run(store.clientAt("n3", { nodes: ["n3"] }).get("key"));
+  const { values } = await store.run(store.clientAt("n3", { nodes: ["n3"], copies: 1 }).get("key"));
   expect(values.map((each) => value.equals(each))).toEqual([true]);
 }
 

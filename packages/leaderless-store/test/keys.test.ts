@@ -64,7 +64,7 @@ it("lists each acknowledged key once and no deleted one, although a node missed 
   await store.stop("n1");
   store.network.heal();
   expect(await list(store.clientAt("n3"))).toEqual(["", ...KEYS.slice(8)]);
-  expect(await list(store.clientAt("n3", { nodes: ["n3"] }))).toEqual(KEYS.slice(0, 12));
+  expect(await list(store.clientAt("n3", { nodes: ["n3"], copies: 1 }))).toEqual(KEYS.slice(0, 12));
 });
 
 it("continues when a node stops, and while the listed keys are deleted", async () => {

@@ -41,7 +41,7 @@ async function get(name, key, options?) {
 
 /** Reads one node, without repairing it. */
 async function heldBy(name, key) {
-  const { values } = await store.run(store.clientAt(name, { nodes: [name] }).get(key));
+  const { values } = await store.run(store.clientAt(name, { nodes: [name], copies: 1 }).get(key));
   return values.map(String).toSorted();
 }
 
@@ -136,6 +136,70 @@ describe("reads and writes", () => {
   it("a node that is listed twice counts once", async () => {
     const client = store.clientAt("n1", { nodes: ["n1", "n1"], copies: 2 });
     await expect(store.run(client.get("cart"))).rejects.toMatchObject({ code: "unavailable" });
+  });
+});
+
+describe("a client that lists one of three nodes", () => {
+  it("reports a write as written only if a majority of the three has it", async () => {
+    const client = store.clientAt("n1", { nodes: ["n1"] });
+    expect(await store.run(client.put("cart", "soup"))).toMatchObject({ kind: "written" });
+    isolate("n1");
+    expect(await store.run(client.put("cart", "tea"))).toEqual({ kind: "unknown", copies: 1 });
+  });
+
+  it("cannot read, list or back up as a majority", async () => {
+    const client = store.clientAt("n1", { nodes: ["n1"] });
+    for (const read of [
+      () => client.get("cart"),
+      () => client.keys().next(),
+      () => leaderlessBackup(client).capture(),
+    ]) {
+      await expect(store.run(read())).rejects.toThrow("the store has 3 nodes");
+    }
+  });
+});
+
+describe("the directory of another store", () => {
+  const onFailure = vi.fn<(error: Error) => void>();
+
+  beforeEach(async () => {
+    onFailure.mockClear();
+    await store.start("staging", { nodes: ["staging"] });
+    await store.run(store.clientAt("staging", { nodes: ["staging"] }).put("cart", "sample"));
+    await store.stop("staging");
+    await put("n1", "cart", "soup", { copies: 3 });
+  });
+
+  it.each(NODES)("stops %s, and changes the data of neither store", async (name) => {
+    const own = store.disks.get(name);
+    await store.stop(name);
+    store.disks.set(name, store.disks.get("staging"));
+    await store.start(name, { onFailure });
+    await sync();
+    expect(onFailure).toHaveBeenCalledExactlyOnceWith(
+      expect.objectContaining({
+        code: "wrong-directory",
+        message: expect.stringMatching(/another cluster \(\w{13}\) than n\d, n\d \(\w{13}\)/),
+      }),
+    );
+    await restart(name, { nodes: [name] });
+    expect(await heldBy(name, "cart")).toEqual(["sample"]);
+    await store.stop(name);
+    store.disks.set(name, own);
+    await store.start(name);
+    await sync();
+    for (const each of NODES) expect(await heldBy(each, "cart")).toEqual(["soup"]);
+  });
+
+  it("forms no majority with a node of this store", async () => {
+    for (const name of ["n2", "n3"]) await store.stop(name);
+    store.disks.set("n3", store.disks.get("staging"));
+    await store.start("n3", { onFailure });
+    await expect(get("n1", "cart")).rejects.toThrow("has the data of another cluster");
+    expect(await put("n3", "cart", "tea")).toEqual({ kind: "unknown", copies: 1 });
+    await sync();
+    expect(await heldBy("n1", "cart")).toEqual(["soup"]);
+    expect(onFailure).not.toHaveBeenCalled();
   });
 });
 
@@ -290,14 +354,29 @@ describe("a node with an empty disk", () => {
     expect((await get("n2", "cart")).texts).toEqual(["soup"]);
   });
 
-  it("counts in a new store of which only a majority has started", async () => {
+  it("counts in a new store once all nodes have started, and accepts writes before", async () => {
     store = new VirtualStore();
+    for (const name of ["n1", "n2"]) await store.start(name);
+    expect(await put("n1", "cart", "soup")).toMatchObject({ kind: "written" });
+    await expect(get("n2", "cart")).rejects.toThrow("started with an empty disk");
+    await store.start("n3");
+    expect((await get("n2", "cart")).texts).toEqual(["soup"]);
+    await sync();
+    expect(NODES.map((name) => nodeOf(name).isRecovering)).toEqual([false, false, false]);
+  });
+
+  it("waits for the only node with data when a store grows from one node to three", async () => {
+    store = new VirtualStore();
+    await store.start("n1", { nodes: ["n1"] });
+    await put("n1", "cart", "soup", { copies: 1 });
+    await store.stop("n1");
+    for (const name of ["n2", "n3"]) await store.start(name);
+    await sync();
+    await expect(get("n2", "cart")).rejects.toThrow("started with an empty disk");
     await store.start("n1");
     await sync();
-    await store.start("n2");
-    expect(await put("n1", "cart", "soup")).toMatchObject({ kind: "written" });
+    await store.stop("n1");
     expect((await get("n2", "cart")).texts).toEqual(["soup"]);
-    expect([nodeOf("n1").isRecovering, nodeOf("n2").isRecovering]).toEqual([false, false]);
   });
 
   it("gets every key when it joins in place of another node", async () => {

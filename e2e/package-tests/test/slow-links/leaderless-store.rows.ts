@@ -4,14 +4,21 @@ import { pause } from "@quorate/runtime";
 import { expect } from "vitest";
 import type { Lab, Rows } from "@quorate/test-kit/slow-link-cases";
 
-/** Starts all nodes but c, and writes a value for each of `keys`. */
+/** Creates a store of all nodes but c, lists c too, and writes a value for each of `keys`. */
 async function start(lab: Lab, keys, size, options = {}, nodes = ["a", "b", "c"]) {
+  let listed = nodes.filter((name) => name !== "c");
   const startNode = async (name) => {
-    const node = await startLeaderlessNode({ directory: "/data", nodes }, await lab.process(name));
+    const node = await startLeaderlessNode(
+      { directory: "/data", nodes: () => listed },
+      await lab.process(name),
+    );
     lab.defer(() => node.stop());
     return node;
   };
-  for (const name of nodes) if (name !== "c") await startNode(name);
+  const first = [];
+  for (const name of listed) first.push(await startNode(name));
+  while (first.some((node) => node.isRecovering)) await pause(lab.clock, 100);
+  listed = nodes;
   const client = createLeaderlessClient({ nodes, ...options }, await lab.process("client"));
   const write = async (key) =>
     expect(await client.put(key, Buffer.alloc(size))).toMatchObject({ kind: "written" });

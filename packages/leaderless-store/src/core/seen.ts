@@ -59,3 +59,7 @@ export class Seen {
     this.#snapshot = undefined;
   }
 }
+
+export function isEmpty({ upTo, beyond }: SeenState): boolean {
+  return Object.keys(upTo).length === 0 && Object.keys(beyond).length === 0;
+}
