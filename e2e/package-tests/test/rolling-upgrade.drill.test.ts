@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "@quorate/servers";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { bundleBoth, startProcess } from "./two-releases.ts";
 
 const NAMES = ["n1", "n2", "n3"];
@@ -60,6 +60,53 @@ describe("a rolling upgrade of a key-value store from the previous release", () 
       }
       // Each put advances the revision by one, so a put that was applied twice would show.
       expect(await expectAgreement()).toBe(written + revisionOffset);
+    },
+  );
+
+  test(
+    "an archive and a pipeline of either release continue through every mix of nodes",
+    { timeout: 240_000 },
+    async () => {
+      const bundles = await bundleBoth("upgrade-followers.mjs");
+      onTestFinished(() => rmSync(bundles, { recursive: true, force: true }));
+      const peers = {};
+      for (const name of NAMES) peers[name] = { host: "127.0.0.1", port: await freePort() };
+      const start = (version, nodeId) => {
+        const settings = { algorithm: "raft", nodeId, peers, directory: join(bundles, nodeId) };
+        return startProcess(join(scratch, `${version}.mjs`), settings);
+      };
+      const nodes = await Promise.all(NAMES.map((name) => start("old", name)));
+      const client = await start("old", "client");
+      let written = 0;
+      let followers;
+      const write = async () => {
+        await client.call(
+          "write",
+          Array.from({ length: 20 }, () => `key/${written++}`),
+        );
+        const reached = await followers.call("reach", written);
+        expect(reached).toEqual({ counted: written, archived: written, histories: 1 });
+      };
+      const follow = async (version) => {
+        await followers?.call("stop");
+        await followers?.stop();
+        const settings = { nodeId: `followers-${written}`, peers, directory: bundles };
+        followers = await startProcess(join(bundles, `${version}.mjs`), settings);
+        await write();
+      };
+
+      await follow("old");
+      for (const [at, name] of NAMES.entries()) {
+        if (at === 1) await follow("new");
+        await nodes[at].call("stop");
+        await nodes[at].stop();
+        await write();
+        nodes[at] = await start("new", name);
+        for (const node of nodes) await node.call("lead", name);
+        await write();
+      }
+      await follow("old");
+      await follow("new");
     },
   );
 });

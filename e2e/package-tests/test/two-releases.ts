@@ -20,6 +20,8 @@ const PACKAGES = [
   "distributed-lock",
   "message-queue",
   "transactions",
+  "records",
+  "stream",
 ];
 
 /** The queue of 0.3.0 imports fzstd, which is not installed. No drill sends it a zstd batch. */
@@ -53,7 +55,11 @@ async function bundle(program, root, outfile, moved = {}) {
     platform: "node",
     format: "esm",
     target: "node26",
-    nodePaths: ["kv", "message-queue"].map((name) => join(ROOT, "packages", name, "node_modules")),
+    // Optional peers, which are loaded on demand.
+    external: ["@aws-sdk/*"],
+    nodePaths: ["kv", "message-queue", "records", "stream"].map((name) =>
+      join(ROOT, "packages", name, "node_modules"),
+    ),
     plugins: [
       { name: "sources", setup: (it) => it.onResolve({ filter: /^@quorate\// }, resolve) },
       WITHOUT_FZSTD,
