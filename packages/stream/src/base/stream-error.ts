@@ -25,7 +25,7 @@ import type { RecordLocation } from "./record-location.ts";
  * - `checkpoint-failed`: a checkpoint could not be stored, or timed out.
  * - `damaged-checkpoint`: a stored checkpoint is corrupt, and using an older one would repeat
  *   output that sinks have committed. The message names the file.
- * - `incompatible-state`: a checkpoint does not match the pipeline, or is older than the files of
+ * - `incompatible-state`: a checkpoint does not match the pipeline, or is older than the output of
  *   a sink. The message names the operator.
  * - `state-failed`: state could not be read, written or encoded. The message names the file or key.
  *   A restart rebuilds the state on disk from the checkpoint.
@@ -33,7 +33,8 @@ import type { RecordLocation } from "./record-location.ts";
  *   reports it as the `cause` of `source-failed` or `sink-failed`. It is also the code for a record
  *   whose window an earlier run has closed.
  * - `position-lost`: the data after a saved position was deleted, truncated or replaced.
- * - `transaction-lost`: a transaction that a checkpoint recorded can no longer be committed.
+ * - `transaction-lost`: a transaction that a checkpoint recorded can no longer be committed, or a
+ *   sink's store has lost it.
  * - `in-use`: another run uses the same checkpoint directory. The message names its process. Stop
  *   that run, or use a separate directory.
  * - `fenced`: another run of the same program has taken over, and this one can no longer write.

@@ -17,6 +17,12 @@ export interface NewCheckpoint {
  */
 export interface CheckpointStore {
   /**
+   * Where the checkpoints are, such as an absolute path. It must be the same after they are lost.
+   * Exactly-once sinks record it, and so can refuse a run that would repeat their output. It is
+   * used only if the store has `acquire`.
+   */
+  readonly location?: string;
+  /**
    * Locks the store. A run calls this first and disposes of the result when it ends. Without this
    * method, nothing prevents two runs from using the store concurrently.
    *

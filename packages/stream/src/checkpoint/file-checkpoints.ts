@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { type FileSystem, FileSystemError, systemFileSystem } from "@quorate/runtime";
 import { ifExists, readFile, rejectEncrypted } from "@quorate/runtime/internal";
@@ -93,6 +94,7 @@ type CheckedOptions = Required<Omit<FileCheckpointsOptions, "giveWay">> &
   Pick<FileCheckpointsOptions, "giveWay">;
 
 class FileCheckpoints implements CheckpointStore {
+  readonly location: string;
   readonly #options: CheckedOptions;
   /** Cache of the retained manifests that this store has written or read. */
   readonly #manifests = new Map<number, Manifest>();
@@ -101,6 +103,7 @@ class FileCheckpoints implements CheckpointStore {
   readonly #inFlight = new Set<Promise<unknown>>();
 
   constructor(options: CheckedOptions) {
+    this.location = resolve(options.directory);
     this.#options = options;
   }
 

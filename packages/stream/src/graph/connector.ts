@@ -14,6 +14,12 @@ export interface SourceContext {
    * that has no entry from its start.
    */
   readonly positions: ReadonlyMap<string, unknown>;
+  /**
+   * The checkpointed `Batch.storeId` of each split that has one.
+   *
+   * @internal
+   */
+  readonly storeIds?: ReadonlyMap<string, string | undefined>;
   /** Aborted when the reader is no longer needed. A pending read should then return. */
   readonly signal: AbortSignal;
   /**
@@ -108,6 +114,12 @@ export interface SinkContext {
   readonly subtask: number;
   /** Total number of subtasks. */
   readonly subtasks: number;
+  /**
+   * The `location` of the run's checkpoint store. A sink records it with each commit.
+   *
+   * @internal
+   */
+  readonly checkpointLocation?: string | undefined;
 }
 
 /**
@@ -120,9 +132,25 @@ export interface Sink<T> {
    * Called once before any writer is opened, even on a first start. It must commit `transactions`,
    * some of which may already be committed, and abort every other transaction that this sink left
    * prepared or open.
+   *
+   * The run restarts after most errors. To end it, throw a `StreamError` with the code
+   * `incompatible-state` or `transaction-lost`.
    */
   recover(
     context: Pick<SinkContext, "id"> & {
+      /**
+       * See `SinkContext.checkpointLocation`.
+       *
+       * @internal
+       */
+      readonly checkpointLocation?: string | undefined;
+      /**
+       * The receipts of the sink's last commit before `transactions`. A store that does not have
+       * that commit is behind the checkpoint.
+       *
+       * @internal
+       */
+      readonly receipts?: readonly unknown[];
       /**
        * The run has a checkpoint store with a lock, but found no checkpoint, and has no savepoint.
        *
@@ -140,6 +168,13 @@ export interface Sink<T> {
   ): void | Promise<void>;
   /** Called once per subtask, at the start and at each restart. */
   open(context: SinkContext): SinkWriter<T> | Promise<SinkWriter<T>>;
+  /**
+   * Returns a small plain value by which `recover` can verify that the store has a transaction, or
+   * `undefined` if it cannot. Checkpoints store it until the sink's next commit.
+   *
+   * @internal
+   */
+  readonly receiptOf?: ((transaction: unknown) => unknown) | undefined;
 }
 
 /** Writes the output of one subtask. */

@@ -7,6 +7,7 @@ import {
   clientOptions,
   type KafkaOptions,
 } from "../connectors/kafka/kafka-options.ts";
+import { committedOffset } from "../connectors/kafka/offsets.ts";
 
 const CONFIGS = {
   changelog: { "cleanup.policy": "compact" },
@@ -33,6 +34,35 @@ export async function createInternalTopic(
     await admin.close();
   }
   return topic;
+}
+
+const CHANGELOG_MARKER = "changelog ";
+
+/** Returns the metadata for the offsets that tasks commit, which outlive the changelog. */
+export function changelogMarker(changelogId: string): string {
+  return CHANGELOG_MARKER + changelogId;
+}
+
+/**
+ * Call it if the changelog is empty. A restored copy has another ID too, but has the state.
+ *
+ * @throws {StreamError} `incompatible-state` if the application has committed to another changelog
+ */
+export async function checkFirstStart(
+  client: KafkaClient,
+  application: string,
+  marker: string,
+  inputTopics: readonly string[],
+): Promise<void> {
+  for (const topic of inputTopics) {
+    const found = await committedOffset(client, application, { topic, partition: 0 });
+    if (!found?.metadata.startsWith(CHANGELOG_MARKER) || found.metadata === marker) continue;
+    const message =
+      `application ${application} has committed output with the ${found.metadata}, but now has ` +
+      `the empty ${marker}. Its state and positions are lost, so it would write its output ` +
+      "again. To start over, use a new application name";
+    throw new StreamError("incompatible-state", message);
+  }
 }
 
 /**

@@ -12,11 +12,17 @@ import {
   CONNECTION_RULES,
   type KafkaOptions,
 } from "../connectors/kafka/kafka-options.ts";
-import { checkPartitionCounts, createInternalTopic } from "./internal-topics.ts";
+import {
+  changelogMarker,
+  checkFirstStart,
+  checkPartitionCounts,
+  createInternalTopic,
+} from "./internal-topics.ts";
 import { lastCommit } from "./logged-rows.ts";
 import { Membership } from "./membership.ts";
 import { edgeId, RECEIVED_ID } from "./repartitioned-graph.ts";
 import { type KafkaProgram, RunningProgram } from "./running-program.ts";
+import type { TaskOptions } from "./task.ts";
 import { inputTopics, planTasks, type TaskPlan } from "./task-plan.ts";
 import { clockOf } from "../connectors/shared/dependencies.ts";
 
@@ -114,8 +120,8 @@ export async function runOnKafka(
   const clock = clockOf("runOnKafka", dependencies);
   const { application, commitEveryMs, transactionTimeoutMs, sessionTimeoutMs, state } = settings;
   const graph = pipeline.checkedGraph();
-  const { plan, changelog, repartition } = await prepareApplication(graph, settings);
-  const { topics, partitions } = plan;
+  const prepared = await prepareApplication(graph, settings);
+  const { topics, partitions } = prepared.plan;
   const group = { group: application, topics, partitions, sessionTimeoutMs };
   const membership = new Membership(settings, group);
   const program = new RunningProgram({
@@ -123,10 +129,8 @@ export async function runOnKafka(
     taskOptions: {
       connection: settings,
       graph,
-      plan,
+      ...prepared,
       application,
-      changelog,
-      repartition,
       state,
       allowDropped: settings.allowDropped,
       commitEveryMs,
@@ -157,7 +161,7 @@ function settingsOf(options: KafkaProgramOptions<BrokerAddress>): Settings {
 async function prepareApplication(
   graph: Graph,
   settings: Settings,
-): Promise<{ readonly plan: TaskPlan; readonly changelog: string; readonly repartition: string }> {
+): Promise<Pick<TaskOptions, "plan" | "changelog" | "repartition" | "marker">> {
   const { application, perPartition, changelogReplicas: replicas } = settings;
   const topics = inputTopics(graph);
   const client = new KafkaClient(settings);
@@ -167,12 +171,14 @@ async function prepareApplication(
     const wanted = planTasks(graph, counts, Math.max(...counts.values()), perPartition);
     const changelog = await createInternalTopic(settings, "changelog", wanted.partitions, replicas);
     const tasks = await client.partitionCount(changelog);
+    const marker = changelogMarker(await client.topicId(changelog));
     const stored = await lastCommit(client, changelog, 0);
+    if (stored.size === 0) await checkFirstStart(client, application, marker, topics);
     const local = localOperators(graph, planTasks(graph, counts, tasks, perPartition), stored);
     const plan = planTasks(graph, counts, tasks, [...perPartition, ...local]);
     await checkPartitionCounts(client, plan.watchedTopics, "cached");
     if (plan.edges.size > 0) await createInternalTopic(settings, "repartition", tasks, replicas);
-    return { plan, changelog, repartition: `${application}-repartition` };
+    return { plan, changelog, marker, repartition: `${application}-repartition` };
   } finally {
     await client.close();
   }

@@ -35,6 +35,8 @@ export interface TaskOptions {
   /** Names of the internal topics. */
   readonly changelog: string;
   readonly repartition: string;
+  /** The metadata of committed offsets. See `changelogMarker`. */
+  readonly marker: string;
   readonly partition: number;
   /** Undefined if state is in memory. */
   readonly state: StateBackend | undefined;
@@ -299,7 +301,7 @@ export class Task {
 
   /** Commits output, state and positions atomically. */
   async #commit(subtask: Subtask, isFinal: boolean): Promise<void> {
-    const { partition, application, plan, onCommitting, onCommitted } = this.#options;
+    const { partition, application, plan, marker, onCommitting, onCommitted } = this.#options;
     const progress = progressOf(subtask);
     if (!this.#isChanged && progress === this.#progress) {
       // An idle task must notice added partitions too, because all new records may go to them.
@@ -313,7 +315,7 @@ export class Task {
     this.#isChanged = false;
     await this.#writer.send(this.#producer, changesOf(layer, rowCodec));
     // A restart takes its positions from the changelog. These are for tools that monitor lag.
-    await this.#producer.sendOffsets(application, offsetsOf(subtask, partition, plan));
+    await this.#producer.sendOffsets(application, offsetsOf(subtask, partition, plan), marker);
     // Read the position while the transaction is open. After the commit, a new owner may already
     // append.
     const position = await this.#changelogPosition();

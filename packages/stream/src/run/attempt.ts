@@ -8,6 +8,7 @@ import type { Graph } from "../graph/graph.ts";
 import { StreamError } from "../base/stream-error.ts";
 import { Checkpointing, type CheckpointLedger, type CheckpointRequest } from "./checkpointing.ts";
 import type { SubtaskMetrics } from "./metrics.ts";
+import { Receipts, receiptsKey } from "./receipts.ts";
 import type { CheckedRunOptions } from "./run-options.ts";
 import type { SubtaskEvents, SubtaskHandle } from "./subtask-handle.ts";
 import { describeTransaction } from "./writing.ts";
@@ -49,7 +50,8 @@ export class Attempt {
     this.#from = from;
     const isStored = options.checkpoints.acquire !== undefined;
     const start = from ?? savepoint.at(-1);
-    this.#origin = isStored ? (start ? { checkpointId: start.id } : { isFirstStart: true }) : {};
+    const origin = start ? { checkpointId: start.id } : { isFirstStart: true };
+    this.#origin = isStored ? { ...origin, checkpointLocation: options.checkpoints.location } : {};
     this.ended = new Promise((resolve, reject) => {
       this.#end = resolve;
       this.#fail = reject;
@@ -76,6 +78,7 @@ export class Attempt {
       this.#subtasks,
       base,
       base === undefined ? kept : [],
+      new Receipts(graph, from?.transactions),
       (error) => this.#fail(error),
     );
   }
@@ -91,8 +94,12 @@ export class Attempt {
       if (node.role !== "sink" || this.#isClosed) continue;
       const { id } = node;
       const transactions = this.#from?.transactions.get(id) ?? [];
+      const receipts = this.#from?.transactions.get(receiptsKey(id));
       try {
-        await node.sink.recover({ id, ...this.#origin }, transactions);
+        await node.sink.recover(
+          { id, ...this.#origin, ...(receipts && { receipts }) },
+          transactions,
+        );
       } catch (cause) {
         const names = transactions.map(describeTransaction).join(", ");
         const pending = names && `, with transactions to be committed: ${names}`;

@@ -10,6 +10,7 @@ import type { StoredLayer } from "../core/state/layer.ts";
 import { StreamError } from "../base/stream-error.ts";
 import { type DroppedByOperator, type DropReport, dropReport } from "../job/dropped-records.ts";
 import type { CheckpointMetrics, StateBytes } from "./metrics.ts";
+import type { Receipts } from "./receipts.ts";
 import { type CheckpointPart, transactionsOf } from "./subtask.ts";
 import type { SubtaskHandle } from "./subtask-handle.ts";
 
@@ -70,6 +71,7 @@ export class Checkpointing {
   readonly #options: CheckpointingOptions;
   readonly #ledger: CheckpointLedger;
   readonly #subtasks: readonly SubtaskHandle[];
+  readonly #receipts: Receipts;
   readonly #onFailed: (error: unknown) => void;
   readonly #requests: CheckpointRequest[] = [];
   /** The records that the run's earlier attempts dropped. */
@@ -105,6 +107,7 @@ export class Checkpointing {
     subtasks: readonly SubtaskHandle[],
     base: number | undefined,
     unstored: readonly StoredLayer[],
+    receipts: Receipts,
     onFailed: (error: unknown) => void,
   ) {
     this.#options = options;
@@ -113,6 +116,7 @@ export class Checkpointing {
     this.#droppedBefore = ledger.dropped.operators;
     this.#base = base;
     this.#unstored = [...unstored];
+    this.#receipts = receipts;
     this.#onFailed = onFailed;
   }
 
@@ -255,11 +259,13 @@ export class Checkpointing {
     }
     this.#startOperation(id);
     try {
-      const checkpoint = { id, base: this.#base, layers, transactions };
+      const listed = this.#receipts.addTo(transactions);
+      const checkpoint = { id, base: this.#base, layers, transactions: listed };
       const { bytes } = await inScopeOf(this.#operation, () => checkpoints.save(checkpoint));
       this.#ledger.dropped = dropped;
       if (transactions.size > 0) await checkpoints.committing(id);
       this.#base = id;
+      this.#receipts.advance(transactions);
       this.#lastLayer = layers.at(-1);
       this.#unstored = [];
       const { restored } = this.#ledger.stateBytes;

@@ -7,7 +7,12 @@ import { SubtaskLoop } from "./subtask-loop.ts";
 /** Runs a graph as one subtask in this thread. */
 export function runGraph(graph: Graph, checked: CheckedRunOptions): PipelineRun {
   const hasDurableCheckpoints = isDurable(checked.checkpoints);
+  const options = {
+    ...checked,
+    hasDurableCheckpoints,
+    checkpointLocation: checked.checkpoints.location,
+  };
   return new PipelineRun(graph, checked, (restored, events) => [
-    new SubtaskLoop(graph, { ...checked, restored, hasDurableCheckpoints }, events(0)),
+    new SubtaskLoop(graph, { ...options, restored }, events(0)),
   ]);
 }

@@ -126,6 +126,7 @@ function threadOptionsOf(
     state,
     closeWindowsAtEnd: options.closeWindowsAtEnd,
     hasDurableCheckpoints: isDurable(options.checkpoints),
+    checkpointLocation: options.checkpoints.location,
   };
 }
 

@@ -51,6 +51,7 @@ export interface ThreadOptions {
   readonly tickMs: number;
   readonly isObserved: boolean;
   readonly hasDurableCheckpoints?: boolean;
+  readonly checkpointLocation?: string | undefined;
   readonly closeWindowsAtEnd: boolean | undefined;
   readonly onError: ErrorPolicy;
   readonly allowDropped: readonly string[];

@@ -86,12 +86,11 @@ export function sinkCases(name: string, stream: StreamModule, adapter: SinkAdapt
   describe(`${name} as an exactly-once sink`, () => {
     rightProgramCases(stream, adapter, create);
     for (const loss of LOSSES) {
-      const reason = adapter.exempt?.[loss];
+      if (adapter.exempt?.[loss]) continue;
       // After a run without records, the last checkpoint lists no transaction.
       it.for([0, 2])(
         `${loss}, after %i runs without records: writes each record once, or ends the run`,
-        async (idleRuns, { skip }) => {
-          skip(reason !== undefined, reason);
+        async (idleRuns) => {
           const copying = await create();
           await copying.expectCopy(2);
           const lose = await copying.prepareLoss(loss);
@@ -148,10 +147,9 @@ function rightProgramCases(
     }
   });
 
-  it.for(["the same", "another"])(
+  it.for(adapter.exempt?.savepoint ? [] : ["the same", "another"])(
     "resumes from the savepoint of its last run, in %s checkpoint directory",
-    async (directory, { skip }) => {
-      skip(adapter.exempt?.savepoint !== undefined, adapter.exempt?.savepoint);
+    async (directory) => {
       const copying = await create();
       await copying.expectCopy(2);
       const run = copying.start(4);

@@ -54,7 +54,8 @@ export function sourceCases(name: string, stream: StreamModule, adapter: SourceA
       .to(new stream.MemorySink(), "output");
     const run = lab.start(pipeline, { checkpoints: lab.checkpoints() });
     await Promise.race([arrived.promise, run.refusal]);
-    await run.stop().catch(() => {}); // `refusal` has the same error.
+    // Only a stop with a savepoint waits for the end of a snapshot. `refusal` has any error.
+    await run.stop(lab.savepoint()).catch(() => {});
     return { records, refusal: await run.refusal };
   }
 
@@ -68,12 +69,11 @@ export function sourceCases(name: string, stream: StreamModule, adapter: SourceA
     });
 
     for (const loss of STORE_LOSSES) {
-      const reason = adapter.exempt?.[loss];
+      if (adapter.exempt?.[loss]) continue;
       // The store ends before, at and after the old position.
       it.for([2, 3, 5, 8])(
         `skips none of %i new records after its store was ${loss}, or ends the run`,
-        async (count, { skip }) => {
-          skip(reason !== undefined, reason);
+        async (count) => {
           const [lab, store] = [await PipelineLab.create(stream), await adapter.create()];
           await store.append(OLD.slice(0, 2));
           const lose = await prepareLoss(store, loss);

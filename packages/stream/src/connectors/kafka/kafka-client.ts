@@ -60,6 +60,11 @@ export class KafkaClient {
     return partitionsCount;
   }
 
+  /** Returns a topic's ID, with retries. A topic that is created again gets another (KIP-516). */
+  async topicId(name: string): Promise<string> {
+    return (await this.retrying(`look up the ID of ${name}`, () => this.topic(name))).id;
+  }
+
   /** Returns the node ID of a partition's leader. */
   async leaderOf(topic: string, partition: number): Promise<number> {
     const found = (await this.topic(topic)).partitions[partition];

@@ -175,6 +175,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     const nextOffset = Math.min(Number(fetched.nextOffset), endOffset);
     const raws = recordsBefore(fetched, endOffset);
     let { dropped } = fetched;
+    const { topicId: storeId } = fetched;
     let next = raws.next();
     function* take(isDue: () => boolean): Generator<KafkaRecord> {
       for (let count = 1; !next.done; count++) {
@@ -199,7 +200,12 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
       for (const batch of await decoding) {
         const position = batch.position as number;
         const hasMore = position < endOffset && (position < nextOffset || fetched.hasMore === true);
-        yield { ...batch, isLast: position >= endOffset, hasMore, ...(dropped && { dropped }) };
+        yield {
+          ...batch,
+          isLast: position >= endOffset,
+          hasMore,
+          ...(dropped && { dropped, storeId }),
+        };
         dropped = undefined;
       }
     } while (!next.done);
@@ -268,6 +274,7 @@ function* announcements(
       records: [],
       split: splitName(cursor),
       position,
+      storeId: cursor.topicId,
       isLast,
       ...(hasMore && !isLast && { hasMore }),
     };

@@ -44,8 +44,9 @@ export interface KafkaSinkOptions<
   readonly transactionTimeoutMs?: number;
   /**
    * Behavior at a restart when the brokers cannot confirm that a transaction in the checkpoint was
-   * committed. `"fail"` fails with `transaction-lost`. `"go-on"` continues, possibly without the
-   * transaction's records, and emits a process warning that names it.
+   * committed, or the topic was recreated or restored. `"fail"` fails with `transaction-lost`.
+   * `"go-on"` continues, possibly without the transaction's records, and emits a process warning
+   * that names it.
    *
    * @default "fail"
    */
@@ -87,7 +88,8 @@ export type SinkOptions<T> = Required<
 
 /**
  * Writes to Kafka topics. With exactly-once, each checkpoint has one transaction and stores its
- * name. A restart commits that transaction, or reports that it was lost.
+ * name. A restart commits that transaction, or reports that it was lost. With stored checkpoints,
+ * the run fails with `incompatible-state` if the topic has output that they do not cover.
  *
  * @throws {StreamError} `invalid-option`
  */
@@ -101,34 +103,40 @@ export function kafkaSink<T>(
 
 export class KafkaSink<T> implements Sink<T> {
   readonly options: SinkOptions<T>;
+  /** A transaction is its own receipt. One start with `"go-on"` drops the stored receipts. */
+  readonly receiptOf: Sink<T>["receiptOf"];
   readonly #connection: KafkaOptions<BrokerAddress>;
   readonly #clock: Clock;
 
   constructor(options: AnyOptions<T>, clock: Clock) {
     this.options = withDefaults(options);
+    if (this.options.afterLoss === "fail") this.receiptOf = (transaction) => transaction;
     this.#connection = options;
     this.#clock = clock;
   }
 
-  async recover(_: unknown, transactions: readonly unknown[]): Promise<void> {
+  async recover(...[context, transactions]: Parameters<Sink<T>["recover"]>): Promise<void> {
     const { transactionalIdPrefix: prefix, ...options } = this.options;
     if (prefix === undefined) return;
     const client = new KafkaClient(this.#connection, this.#clock);
     try {
       const prepared = transactions as readonly PreparedTransaction[];
-      await recoverTransactions(client, prepared, { ...options, prefix });
+      const receipts = (context.receipts ?? []) as readonly PreparedTransaction[];
+      const { checkpointLocation: location, checkpointId = 0 } = context;
+      const start = location === undefined ? undefined : { location, checkpointId };
+      await recoverTransactions(client, prepared, { ...options, prefix, receipts, start });
     } finally {
       await client.close();
     }
   }
 
-  open({ subtask }: SinkContext): SinkWriter<T> {
+  open(context: SinkContext): SinkWriter<T> {
     const client = new KafkaClient(this.#connection, this.#clock);
     const outgoing = new Outgoing(client, this.options.topic, this.options.encode);
     if (this.options.transactionalIdPrefix === undefined) {
       return new PlainWriter(client, outgoing, this.options);
     }
-    return new TransactionalWriter(client, outgoing, this.options, subtask);
+    return new TransactionalWriter(client, outgoing, this.options, context);
   }
 }
 

@@ -57,9 +57,12 @@ export interface KafkaSourceOptions<
    *
    * Each offset that they pass counts as a skipped record.
    *
+   * A topic is recognized by its ID. `"go-on"` keeps the offset in a topic with another ID, for a
+   * copy with the same offsets, such as a restored backup. It fails if the offset does not exist.
+   *
    * @default "fail"
    */
-  readonly afterLoss?: "fail" | "earliest" | "latest";
+  readonly afterLoss?: "fail" | "earliest" | "latest" | "go-on";
   /**
    * `"end"` stops at the end offsets as of the time the source is opened.
    *
@@ -102,7 +105,7 @@ const RULES: OptionRules<KafkaSourceOptions<unknown, BrokerAddress>> = {
     expected: "{ timeMs } with an integer of at least 0",
     accepts: (from) => is.integer({ min: 0 }).accepts(Object(from).timeMs),
   }),
-  afterLoss: is.oneOf("fail", "earliest", "latest"),
+  afterLoss: is.oneOf("fail", "earliest", "latest", "go-on"),
   until: is.oneOf("never", "end"),
   group: is.string,
   isolation: is.oneOf("committed", "uncommitted"),
@@ -114,7 +117,7 @@ const RULES: OptionRules<KafkaSourceOptions<unknown, BrokerAddress>> = {
 
 /**
  * Reads Kafka topics. Each partition is a split (`orders/3`) with its own watermark, and its offset
- * is its position. Partitions are assigned to subtasks by number, including those added while the
+ * in the topic with a certain ID is its position. Partitions are assigned to subtasks by number, including those added while the
  * source runs (see `discoverEveryMs`).
  *
  * A partition without records holds back the watermark until it becomes idle (see `idleAfterMs` of

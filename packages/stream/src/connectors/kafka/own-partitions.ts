@@ -10,6 +10,8 @@ type Options = Pick<
   "topics" | "partitions" | "from" | "group" | "until" | "isolation"
 >;
 
+type Context = Pick<SourceContext, "positions" | "storeIds" | "subtask" | "subtasks">;
+
 /** A task of `runOnKafka` reads the partitions whose number modulo `tasks` is its own. */
 export interface TaskShare {
   readonly task: number;
@@ -23,7 +25,7 @@ export interface TaskShare {
 export class OwnPartitions {
   readonly #client: KafkaClient;
   readonly #options: Options;
-  readonly #context: Pick<SourceContext, "positions" | "subtask" | "subtasks">;
+  readonly #context: Context;
   readonly #share: TaskShare;
   readonly #found = new Set<string>();
   /** Each topic's number of partitions when the pipeline first started. */
@@ -32,7 +34,7 @@ export class OwnPartitions {
   constructor(
     client: KafkaClient,
     options: Options,
-    context: Pick<SourceContext, "positions" | "subtask" | "subtasks">,
+    context: Context,
     share: TaskShare = { task: 0, tasks: 1 },
   ) {
     this.#share = share;
@@ -72,9 +74,17 @@ export class OwnPartitions {
 
   async #cursor(split: TopicPartition): Promise<PartitionCursor> {
     const known = this.#context.positions.get(splitName(split)) as number | undefined;
-    const offset = BigInt(known ?? (await this.#startOf(split)));
-    if (this.#options.until !== "end") return { ...split, offset };
-    return { ...split, offset, endOffset: await this.#offsetAt(split, LATEST) };
+    const currentId = await this.#client.topicId(split.topic);
+    const topicId = this.#context.storeIds?.get(splitName(split)) ?? currentId;
+    const cursor = { ...split, topicId, offset: BigInt(known ?? (await this.#startOf(split))) };
+    if (this.#options.until !== "end") return cursor;
+    const endOffset = await this.#offsetAt(split, LATEST);
+    // Offsets after `endOffset` exist if they are in open transactions.
+    const isPastEnd =
+      known !== undefined &&
+      known > endOffset &&
+      known > (await offsetAt(this.#client, split, LATEST, false));
+    return { ...cursor, endOffset, isLost: isPastEnd || topicId !== currentId };
   }
 
   async #startOf(split: TopicPartition): Promise<number> {

@@ -18,7 +18,7 @@ export interface ReadOptions {
   /** Whether to skip the records of open and aborted transactions. */
   readonly isReadCommitted: boolean;
   /** Where to resume when a cursor's offset no longer exists. @default "fail" */
-  readonly afterLoss?: "fail" | "earliest" | "latest";
+  readonly afterLoss?: "fail" | "earliest" | "latest" | "go-on";
   /** If set, the reader reports `caughtUp` by this clock. */
   readonly clock?: Pick<Clock, "wallTime"> | undefined;
 }
@@ -26,8 +26,12 @@ export interface ReadOptions {
 /** The next offset to read in a partition. The reader advances it up to `endOffset`. */
 export interface PartitionCursor extends TopicPartition {
   offset: bigint;
+  /** The ID of the topic that `offset` refers to. @default whichever topic has the name */
+  topicId?: string;
   /** @default Infinity */
   readonly endOffset?: number;
+  /** Set until `afterLoss` is applied, for a lost offset that may be at or after `endOffset`. */
+  isLost?: boolean;
 }
 
 const OFFSET_OUT_OF_RANGE = 1;
@@ -46,6 +50,8 @@ export interface Fetched {
   readonly hasMore?: boolean;
   /** Set if `afterLoss` moved the cursor. Each skipped offset counts as one record. */
   readonly dropped?: DroppedInput;
+  /** Set if `afterLoss` moved the cursor: the ID of the topic that `nextOffset` refers to. */
+  readonly topicId?: string;
 }
 
 /** A partition that had nothing after its cursor at a wall time, not even an open transaction. */
@@ -100,7 +106,10 @@ export class PartitionReader {
     const { node, cursors, fetched, caughtUp = [] } = await Promise.race(this.#inFlight.values());
     this.caughtUp = caughtUp;
     this.#inFlight.delete(node);
-    for (const { cursor, nextOffset } of fetched) cursor.offset = nextOffset;
+    for (const { cursor, nextOffset, topicId } of fetched) {
+      cursor.offset = nextOffset;
+      if (topicId !== undefined) Object.assign(cursor, { topicId, isLost: false });
+    }
     for (const cursor of cursors) this.#free.add(cursor);
     await this.#sendRequests();
     return fetched;
@@ -133,7 +142,11 @@ export class PartitionReader {
     const { maxWaitMs, maxPartitionBytes, maxResponseBytes, isReadCommitted } = this.#options;
     return this.#client.retrying(`read ${describeCursors(cursors)}`, async () => {
       const byTopic = await this.#ledBy(node, cursors);
-      if (byTopic.size === 0) return { node, cursors, fetched: [] };
+      const stale = [...byTopic].flatMap(([id, all]) => all.filter((one) => isStale(one, id)));
+      if (byTopic.size === 0 || stale.length > 0) {
+        const fetched = await Promise.all(stale.map((cursor) => this.#afterLoss(cursor)));
+        return { node, cursors, fetched };
+      }
       const wanted = [...byTopic].map(([topicId, topicCursors]) => ({
         topicId,
         partitions: topicCursors.map(({ partition, offset }) => ({
@@ -176,32 +189,53 @@ export class PartitionReader {
    *
    * @throws {StreamError} `position-lost`
    */
-  async #afterLoss(cursor: PartitionCursor, cause: unknown): Promise<Fetched> {
+  async #afterLoss(cursor: PartitionCursor, cause?: unknown): Promise<Fetched> {
     const { afterLoss = "fail", isReadCommitted } = this.#options;
     const place = describeCursors([cursor]);
+    const { id: topicId } = await this.#client.freshTopic(cursor.topic);
     const first = await offsetAt(this.#client, cursor, EARLIEST);
     const end = await offsetAt(this.#client, cursor, LATEST, false);
-    if (cursor.offset >= first && cursor.offset <= end) {
+    const exists = cursor.offset >= first && cursor.offset <= end;
+    if (exists && !isStale(cursor, topicId)) {
       // A new leader learns the partition's high watermark with a delay.
       throw Object.assign(new Error(`${place} is not available yet`), { canRetry: true });
     }
-    const problem = `${place} does not exist; the partition has the offsets ${first} to ${end}`;
-    if (afterLoss === "fail") {
+    const isRecreated = (cursor.topicId ?? topicId) !== topicId;
+    const problem = isRecreated
+      ? `${place} is in the topic with the ID ${cursor.topicId}, but ${cursor.topic} now has the ` +
+        `ID ${topicId} and the offsets ${first} to ${end}: it was recreated or restored`
+      : `${place} does not exist; the partition has the offsets ${first} to ${end}`;
+    const mayBeCopy = isRecreated && exists;
+    if (afterLoss === "fail" || (afterLoss === "go-on" && !mayBeCopy)) {
       const remedy = 'To resume at either end, set afterLoss: "earliest" or "latest"';
-      throw new StreamError("position-lost", `${problem}. ${remedy}`, { cause });
+      const ofCopy = mayBeCopy ? '. If it is a copy with the same offsets, set "go-on"' : "";
+      throw new StreamError("position-lost", `${problem}. ${remedy}${ofCopy}`, { cause });
     }
-    const isLatest = afterLoss === "latest";
-    const next = isLatest ? await offsetAt(this.#client, cursor, LATEST, isReadCommitted) : first;
+    const readableEnd = await offsetAt(this.#client, cursor, LATEST, isReadCommitted);
+    const next = { earliest: first, latest: readableEnd, "go-on": Number(cursor.offset) }[
+      afterLoss
+    ];
     emitWarning("QUORATE_KAFKA_LOSS", `${problem}. Resuming at offset ${next}`, {
       topic: cursor.topic,
       partition: cursor.partition,
       offset: next,
     });
-    const dropped = { skipped: Math.max(0, next - Number(cursor.offset)), reason: problem };
+    const skipped = Math.max(
+      0,
+      next - (isRecreated && afterLoss !== "go-on" ? first : Number(cursor.offset)),
+    );
+    const dropped = { skipped, reason: problem };
     const offset = BigInt(next);
-    const hasMore =
-      !isLatest && next < (await offsetAt(this.#client, cursor, LATEST, isReadCommitted));
-    return { cursor, fromOffset: offset, nextOffset: offset, batches: [], hasMore, dropped };
+    const hasMore = next < readableEnd;
+    return {
+      cursor,
+      fromOffset: offset,
+      nextOffset: offset,
+      batches: [],
+      hasMore,
+      dropped,
+      topicId,
+    };
   }
 
   /** Groups the cursors that `node` still leads by topic ID. The others are requested later. */
@@ -290,6 +324,11 @@ function describeCursors(cursors: readonly PartitionCursor[]): string {
     .join(", ");
 }
 
-export function isAtEnd({ offset, endOffset = Infinity }: PartitionCursor): boolean {
-  return Number(offset) >= endOffset;
+/** Whether a cursor's offset is known not to refer to the topic that now has this ID. */
+function isStale({ topicId, isLost = false }: PartitionCursor, currentId: string): boolean {
+  return isLost || (topicId ?? currentId) !== currentId;
+}
+
+export function isAtEnd({ offset, endOffset = Infinity, isLost }: PartitionCursor): boolean {
+  return !isLost && Number(offset) >= endOffset;
 }

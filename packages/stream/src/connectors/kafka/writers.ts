@@ -1,9 +1,10 @@
-import type { SinkWriter } from "../../graph/connector.ts";
+import type { SinkContext, SinkWriter } from "../../graph/connector.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 import type { SinkOptions } from "./kafka-sink.ts";
 import type { Outgoing } from "./outgoing.ts";
 import { Producer } from "./producer.ts";
 import {
+  checkSameTopic,
   commitPrepared,
   evidenceOf,
   evidenceText,
@@ -50,22 +51,23 @@ export class TransactionalWriter<T> implements SinkWriter<T> {
   readonly #client: KafkaClient;
   readonly #outgoing: Outgoing<T>;
   readonly #options: SinkOptions<T>;
-  readonly #subtask: number;
+  readonly #context: SinkContext;
   readonly #free: Producer[] = [];
   readonly #prepared = new Map<string, Producer>();
   #current: Producer | undefined;
+  #last: PreparedTransaction | undefined;
   #producers = 0;
 
   constructor(
     client: KafkaClient,
     outgoing: Outgoing<T>,
     options: SinkOptions<T>,
-    subtask: number,
+    context: SinkContext,
   ) {
     this.#client = client;
     this.#outgoing = outgoing;
     this.#options = options;
-    this.#subtask = subtask;
+    this.#context = context;
   }
 
   async write(records: readonly T[]): Promise<void> {
@@ -76,7 +78,12 @@ export class TransactionalWriter<T> implements SinkWriter<T> {
   async prepare(checkpointId: number): Promise<PreparedTransaction | undefined> {
     const producer = this.#current;
     if (!producer) return undefined;
-    const transaction = { ...producer.name, checkpointId, topic: this.#options.topic };
+    const { topic, afterLoss } = this.#options;
+    const topicId = await this.#client.topicId(topic);
+    if (this.#last && afterLoss === "fail") checkSameTopic(this.#last, topicId);
+    const location = this.#context.checkpointLocation;
+    const transaction = { ...producer.name, checkpointId, topic, topicId, location };
+    this.#last = transaction;
     // The transaction includes an offset that names it. That offset becomes visible only with the
     // commit, so it is the evidence from which a later run learns the outcome.
     const group = transaction.transactionalId;
@@ -110,7 +117,7 @@ export class TransactionalWriter<T> implements SinkWriter<T> {
 
   async #newProducer(): Promise<Producer> {
     const { encode: _, transactionalIdPrefix = "", ...options } = this.#options;
-    const transactionalId = `${transactionalIdPrefix}/${this.#subtask}/${this.#producers++}`;
+    const transactionalId = `${transactionalIdPrefix}/${this.#context.subtask}/${this.#producers++}`;
     const producer = new Producer(this.#client, { ...options, transactionalId });
     await producer.start();
     return producer;

@@ -90,6 +90,7 @@ type Take<L> = (layer: StoredLayer) => Promise<L | undefined>;
 type Loaded<L> = Omit<Checkpoint, "layers"> & { readonly layers: readonly L[] };
 
 class PostgresCheckpoints implements CheckpointStore {
+  readonly location: string;
   readonly #pool: Pool;
   readonly #clock: Clock;
   readonly #options: Required<PostgresCheckpointsOptions>;
@@ -98,6 +99,7 @@ class PostgresCheckpoints implements CheckpointStore {
   #isAcquired = false;
 
   constructor(pool: Pool, clock: Clock, options: Required<PostgresCheckpointsOptions>) {
+    this.location = `${options.table}/${options.name}`;
     this.#pool = pool;
     this.#clock = clock;
     this.#options = options;

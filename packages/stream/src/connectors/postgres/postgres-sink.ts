@@ -5,7 +5,7 @@ import type { Sink, SinkContext, SinkWriter } from "../../graph/connector.ts";
 import { StreamError, validate } from "../../base/stream-error.ts";
 import { atLeastOnce } from "../streams/sinks.ts";
 import { POOL, TABLE_NAME } from "./option-rules.ts";
-import { type PreparedRows, Progress } from "./progress.ts";
+import { type PreparedRows, Progress, type Receipt, receiptOf } from "./progress.ts";
 import {
   begin,
   commit,
@@ -62,6 +62,9 @@ const RULES: OptionRules<PostgresSinkOptions<unknown>> = {
 /**
  * Writes records to PostgreSQL. Records must be plain data, because checkpoints store them.
  *
+ * With stored checkpoints and `exactly-once`, the run fails with `incompatible-state` if the database
+ * has output that the checkpoint does not cover, and with `transaction-lost` if it has lost output.
+ *
  * @throws {StreamError} `invalid-option`
  */
 export function postgresSink<T>(
@@ -81,16 +84,25 @@ export function postgresSink<T>(
     );
   }
   const progress = new Progress(progressTable);
-  const apply = (rows: PreparedRows<T>): Promise<void> =>
-    inTransaction(pool, (client) => progress.applyOnce(client, rows, write));
+  const apply: Apply<T> = (rows, previous) =>
+    inTransaction(pool, async (client) => {
+      if (previous) await progress.checkHas(client, previous);
+      await progress.applyOnce(client, rows, write);
+    });
   /**
    * Maps each run (a writer's random ID) that this process has closed or recovered to the ID of its
    * sink, until `recover` has deleted the parts that the run left staged.
    */
   const ended = new Map<string, string>();
   return {
-    recover: async ({ id }, transactions) => {
+    receiptOf,
+    recover: async (context, transactions) => {
+      const { id, checkpointLocation: location, checkpointId = 0, receipts = [] } = context;
       await inTransaction(pool, (client) => progress.createTables(client));
+      await inTransaction(pool, async (client) => {
+        if (location) await progress.checkNotAhead(client, id, { location, checkpointId });
+        for (const receipt of receipts) await progress.checkHas(client, receipt as Receipt);
+      });
       for (const transaction of transactions as readonly PreparedRows<T>[]) {
         await apply(transaction);
         ended.set(transaction.run, id);
@@ -110,6 +122,9 @@ export function postgresSink<T>(
     },
   };
 }
+
+/** Commits rows. A failover can lose the writer's `previous` commit without failing the run. */
+type Apply<T> = (rows: PreparedRows<T>, previous?: Receipt) => Promise<void>;
 
 interface WriterOptions extends SinkContext {
   readonly run: string;
@@ -137,16 +152,15 @@ class RowsWriter<T> implements SinkWriter<T> {
   #nextPart = 0;
   #isClosed = false;
 
-  constructor(
-    pool: Pool,
-    progress: Progress,
-    options: WriterOptions,
-    apply: (rows: PreparedRows<T>) => Promise<void>,
-  ) {
+  constructor(pool: Pool, progress: Progress, options: WriterOptions, apply: Apply<T>) {
     this.#pool = pool;
     this.#progress = progress;
     this.#options = options;
-    this.commit = (transaction) => apply(transaction as PreparedRows<T>);
+    let previous: Receipt | undefined;
+    this.commit = async (transaction) => {
+      await apply(transaction as PreparedRows<T>, previous);
+      previous = receiptOf(transaction);
+    };
   }
 
   write(more: readonly T[]): void | Promise<void> {
@@ -155,7 +169,7 @@ class RowsWriter<T> implements SinkWriter<T> {
   }
 
   async prepare(checkpointId: number): Promise<PreparedRows<T> | undefined> {
-    const { id: sink, subtask, run } = this.#options;
+    const { id: sink, subtask, run, checkpointLocation: location } = this.#options;
     const records = this.#records;
     const parts = [this.#firstPart, this.#nextPart] as const;
     if (this.#client) {
@@ -164,7 +178,7 @@ class RowsWriter<T> implements SinkWriter<T> {
     }
     this.#records = [];
     this.#firstPart = this.#nextPart;
-    const rows = { sink, subtask, run, checkpointId, records };
+    const rows = { sink, subtask, run, checkpointId, location, records };
     if (parts[0] < parts[1]) return { ...rows, parts };
     return records.length > 0 ? rows : undefined;
   }

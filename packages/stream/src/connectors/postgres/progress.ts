@@ -1,6 +1,8 @@
 import type { ClientBase } from "pg";
 import { StreamError } from "../../base/stream-error.ts";
 import { v8Codec } from "../../checkpoint/v8-codec.ts";
+import { outputAhead } from "../shared/failures.ts";
+import { quoteText } from "./changes/session.ts";
 import { DURABLE_COMMIT, type Write, writeNamed } from "./transactions.ts";
 
 /** The records to write when a checkpoint is committed. Stored in that checkpoint. */
@@ -13,7 +15,25 @@ export interface PreparedRows<T> {
   /** The staged parts that precede `records`, as a half-open range. @default none */
   readonly parts?: readonly [number, number];
   readonly records: readonly T[];
+  /** The location of the run's checkpoints, if it has one. */
+  readonly location?: string | undefined;
 }
+
+/** Identifies a commit. See `Sink.receiptOf`. */
+export interface Receipt extends Pick<PreparedRows<unknown>, "sink" | "subtask" | "checkpointId"> {
+  readonly location: string;
+}
+
+export function receiptOf(transaction: unknown): Receipt | undefined {
+  const { sink, subtask, checkpointId, location } = transaction as PreparedRows<unknown>;
+  return location === undefined ? undefined : { sink, subtask, checkpointId, location };
+}
+
+/**
+ * A marker is a row with the last checkpoint that any run has written from one location. Its `run`
+ * is this prefix and the location, so the table needs no column that only its owner could add.
+ */
+const MARKER = "checkpoints in ";
 
 /** Records per staged part. A PostgreSQL value is limited to 1 GB. */
 const PART_RECORDS = 5_000;
@@ -65,8 +85,40 @@ export class Progress {
   /** Deletes the progress of runs that have been inactive for `RETENTION`. */
   async dropOld(client: ClientBase): Promise<void> {
     if (!(await this.#hasTimestamps(client))) return;
-    const old = `noted_at < now() - interval '${RETENTION}'`;
+    const old = `noted_at < now() - interval '${RETENTION}' AND run NOT LIKE '${MARKER}%'`;
     await ifAllowed(client, `DELETE FROM ${this.#table} WHERE ${old}`);
+  }
+
+  /** @throws {StreamError} `incompatible-state` if a later checkpoint has been written. */
+  async checkNotAhead(
+    client: ClientBase,
+    sink: string,
+    start: { readonly location: string; readonly checkpointId: number },
+  ): Promise<void> {
+    const markers = this.#markers(sink, start.location);
+    const writtenId = await lastCheckpoint(client, markers);
+    if (writtenId <= start.checkpointId) return;
+    const remedy = `clear the output and run: DELETE FROM ${markers}`;
+    throw outputAhead("the database", writtenId, start, remedy);
+  }
+
+  /** @throws {StreamError} `transaction-lost` if the database does not have the commit. */
+  async checkHas(client: ClientBase, receipt: Receipt): Promise<void> {
+    const { sink, subtask, location, checkpointId } = receipt;
+    const markers = this.#markers(sink, location);
+    const writtenId = await lastCheckpoint(client, `${markers} AND subtask = ${subtask}`);
+    if (writtenId >= checkpointId) return;
+    const found = writtenId === 0 ? "none" : `only checkpoint ${writtenId}`;
+    const message =
+      `the sink has written checkpoint ${checkpointId} of ${location}, but ${this.#table} records ` +
+      `${found}: the database was replaced, restored or emptied. Connect to the one that has the ` +
+      `output. To start over, delete the checkpoints, clear the output and run: DELETE FROM ${markers}`;
+    throw new StreamError("transaction-lost", message);
+  }
+
+  /** Returns the SQL after `FROM` that selects a sink's markers. */
+  #markers(sink: string, location: string): string {
+    return `${this.#table} WHERE sink = ${quoteText(sink)} AND run = ${quoteText(MARKER + location)}`;
   }
 
   /** Stages records as parts numbered from `from`. Returns the next unused number. */
@@ -99,13 +151,14 @@ export class Progress {
   async applyOnce<T>(client: ClientBase, rows: PreparedRows<T>, write: Write<T>): Promise<void> {
     const { sink, subtask, run, checkpointId, parts: [from, to] = [0, 0], records } = rows;
     const isDated = await this.#hasTimestamps(client);
-    const { rowCount } = await client.query(
-      `INSERT INTO ${this.#table} AS noted (sink, subtask, run, checkpoint) VALUES ($1, $2, $3, $4)
-         ON CONFLICT (sink, subtask, run)
-         DO UPDATE SET checkpoint = excluded.checkpoint${isDated ? ", noted_at = now()" : ""}
-         WHERE noted.checkpoint < excluded.checkpoint RETURNING ${DURABLE_COMMIT}`,
-      [sink, subtask, run, checkpointId],
-    );
+    const advance = `INSERT INTO ${this.#table} AS noted (sink, subtask, run, checkpoint)
+      VALUES ($1, $2, $3, $4) ON CONFLICT (sink, subtask, run)
+      DO UPDATE SET checkpoint = excluded.checkpoint${isDated ? ", noted_at = now()" : ""}
+      WHERE noted.checkpoint < excluded.checkpoint RETURNING ${DURABLE_COMMIT}`;
+    const { rowCount } = await client.query(advance, [sink, subtask, run, checkpointId]);
+    // Also if the records are written: 0.3.0 may have committed them, without a marker.
+    if (rows.location !== undefined)
+      await client.query(advance, [sink, subtask, MARKER + rows.location, checkpointId]);
     if (rowCount !== 1) {
       // The checkpoint is still in use, so extend its retention.
       const which = "sink = $1 AND subtask = $2 AND run = $3";
@@ -139,6 +192,12 @@ export class Progress {
     this.#isDated.catch(() => (this.#isDated = undefined));
     return this.#isDated;
   }
+}
+
+/** Returns the highest checkpoint ID among some rows, or 0 if there are none. */
+async function lastCheckpoint(client: ClientBase, rows: string): Promise<number> {
+  const found = await client.query<{ id: unknown }>(`SELECT max(checkpoint) AS id FROM ${rows}`);
+  return Number(found.rows[0]?.id ?? 0);
 }
 
 /** Runs a statement in the open transaction, and skips it if the user lacks the privilege. */

@@ -36,6 +36,22 @@ export function foreignPosition(source: string, id: string): StreamError {
   return new StreamError("incompatible-state", message);
 }
 
+/** Returns the error for a sink that has committed a later checkpoint than the run resumes from. */
+export function outputAhead(
+  output: string,
+  committedId: number,
+  { location, checkpointId }: { readonly location: string; readonly checkpointId: number },
+  remedy: string,
+): StreamError {
+  const start =
+    checkpointId === 0 ? "has no checkpoint" : `resumes from checkpoint ${checkpointId}`;
+  const message =
+    `${output} has the output of checkpoint ${committedId} of ${location}, but the run ${start}, ` +
+    `so it would write records again. Put back the latest checkpoints. To start over, delete any ` +
+    `checkpoints, and ${remedy}`;
+  return new StreamError("incompatible-state", message);
+}
+
 /** Codes with which Node.js, undici and axios report that a server cannot be reached. */
 const NETWORK_CODE =
   /^(ECONN(REFUSED|RESET|ABORTED)|ETIMEDOUT|EPIPE|ENOTFOUND|EAI_AGAIN|E(HOST|NET)UNREACH|UND_ERR_(SOCKET|\w+_TIMEOUT))$/;

@@ -11,6 +11,13 @@ export interface Batch<T> {
   /** Where to resume the split after these records: any plain value. Checkpoints store it. */
   readonly position: unknown;
   /**
+   * The ID of the store that the split's positions refer to from this batch on. Set it on a batch
+   * without records. Checkpoints store it next to the position, where 0.3.0 ignores it.
+   *
+   * @internal
+   */
+  readonly storeId?: string | undefined;
+  /**
    * Returns the position from which the split resumes at `records[index]`, so that a checkpoint can
    * fall inside the batch. Without it, the checkpoint waits for the end of the batch, or stores the
    * remaining records if the source has no splits.

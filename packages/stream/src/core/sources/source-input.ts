@@ -119,6 +119,11 @@ export class SourceInput<T> {
     return this.#splits.positions();
   }
 
+  /** See `SourceContext.storeIds`. */
+  get storeIds(): ReadonlyMap<string, string | undefined> {
+    return this.#splits.restoredStoreIds();
+  }
+
   /** The positions of the splits that this subtask has read. */
   get ownPositions(): ReadonlyMap<string, unknown> {
     return this.#splits.ownPositions();
@@ -413,6 +418,7 @@ export class SourceInput<T> {
     this.records += records.length;
     this.#countDropped();
     split.position = position;
+    split.storeId = this.#batch.storeId ?? split.storeId;
     const isRaised = watermarkMs > split.watermarkMs;
     if (isRaised) split.watermarkMs = watermarkMs;
     // A split's first batch must not advance the watermark: others may not be announced yet.

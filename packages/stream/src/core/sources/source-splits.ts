@@ -4,6 +4,8 @@ import { resumedWatermarkMs } from "../time/resumed-watermark.ts";
 export interface Split {
   readonly name: string;
   position: unknown;
+  /** See `Batch.storeId`. */
+  storeId: string | undefined;
   watermarkMs: number;
   /** The watermark that applies after the current run of unsorted batches. It is not stored. */
   deferred: { watermarkMs: number } | undefined;
@@ -32,6 +34,7 @@ export interface SlowestSplit {
 interface SplitState {
   readonly name: string;
   readonly position: unknown;
+  readonly storeId?: string;
   watermarkMs: number;
   /** True if this subtask reads the split; false if it was copied from the previous checkpoint. */
   readonly isOwn: boolean;
@@ -99,10 +102,11 @@ export class SourceSplits {
   of(name: string, nowMs: number): Split {
     const known = this.#known.get(name);
     if (known) return known;
-    const { position, watermarkMs = -Infinity } = this.#restored.get(name) ?? {};
+    const { position, storeId, watermarkMs = -Infinity } = this.#restored.get(name) ?? {};
     const split: Split = {
       name,
       position,
+      storeId,
       watermarkMs,
       deferred: undefined,
       lastRecordAtMs: nowMs,
@@ -217,14 +221,18 @@ export class SourceSplits {
     return positions;
   }
 
+  restoredStoreIds(): ReadonlyMap<string, string | undefined> {
+    return new Map(this.#restored.values().map(({ name, storeId }) => [name, storeId]));
+  }
+
   ownPositions(): ReadonlyMap<string, unknown> {
     return new Map([...this.#known.values()].map(({ name, position }) => [name, position]));
   }
 
   state(): SourceState {
     const splits: SplitState[] = [];
-    for (const { name, position, watermarkMs } of this.#known.values()) {
-      splits.push({ name, position, watermarkMs, isOwn: true });
+    for (const { name, position, storeId, watermarkMs } of this.#known.values()) {
+      splits.push({ name, position, watermarkMs, isOwn: true, ...(storeId && { storeId }) });
     }
     if (this.#copiesRestored) {
       for (const split of this.#restored.values()) {
