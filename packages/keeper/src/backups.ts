@@ -1,9 +1,10 @@
 // A backup is a snapshot in a file. A restore sends its znodes through the log.
 import type { ReplicatedLog } from "@quorate/replication";
 import { type Clock, type FileSystem, FileSystemError, pause, type Random } from "@quorate/runtime";
-import { createFile, emitWarning, openFile, readChunks } from "@quorate/runtime/internal";
+import { createFile, emitWarning, ifExists, openFile, readChunks } from "@quorate/runtime/internal";
 import { is, messageOf } from "@quorate/runtime/options/internal";
 import { createHash } from "node:crypto";
+import { join } from "node:path";
 import { encodeEntry, type RestoreStep } from "./core/entries.ts";
 import type { KeeperMachine } from "./core/keeper-machine.ts";
 import { readSnapshot } from "./core/snapshot.ts";
@@ -67,6 +68,25 @@ export async function backUp(
 ): Promise<void> {
   validate.argument("path", path, is.nonEmptyString);
   await createFile(env.fileSystem, path, await take(), env.random);
+}
+
+/**
+ * Writes a backup that is named after `time`, and returns its path. Until it is complete, it has a
+ * name that is always the same for this node, so that the next backup removes what a crash has left.
+ */
+export async function backUpToDirectory(
+  keeper: { readonly address: string; backup(path: string): Promise<void> },
+  directory: string,
+  fileSystem: FileSystem,
+  time: Date,
+): Promise<string> {
+  const unfinished = join(directory, `keeper-${encodeURIComponent(keeper.address)}.unfinished`);
+  const path = join(directory, `keeper-${time.toISOString().replaceAll(":", "-")}.backup`);
+  await ifExists(fileSystem.remove(unfinished));
+  await keeper.backup(unfinished);
+  await fileSystem.rename(unfinished, path);
+  await fileSystem.syncDirectory(directory);
+  return path;
 }
 
 export async function restore(

@@ -19,11 +19,10 @@ import { messageOf } from "@quorate/runtime/options/internal";
 import { formatAddress, parseAddress, type TlsOptions } from "@quorate/transport/tcp";
 import { isLoopback } from "@quorate/transport/tcp/internal";
 import { Command, InvalidArgumentError, Option } from "commander";
-import { mkdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { requestBackup, serveBackups } from "./backup-endpoint.ts";
-import { backUp } from "./backups.ts";
+import { backUp, backUpToDirectory } from "./backups.ts";
 import { describePaths } from "./keeper-error.ts";
 import type { KeeperClient, SessionExpiry } from "./server/clients.ts";
 import { type Keeper, type LaunchedKeeper, launchKeeper } from "./start-keeper.ts";
@@ -239,10 +238,8 @@ function readCertificates({
 
 async function backUpTo(keeper: Keeper, directory: string | undefined): Promise<void> {
   if (!directory) return printError("no backup was made, because --backups is not set");
-  const path = join(directory, `keeper-${new Date().toISOString().replaceAll(":", "-")}.backup`);
   try {
-    mkdirSync(directory, { recursive: true });
-    await keeper.backup(path);
+    const path = await backUpToDirectory(keeper, directory, systemFileSystem, new Date());
     console.log(`backed up to ${path}`);
   } catch (error) {
     printError(`the backup failed: ${messageOf(error)}`);

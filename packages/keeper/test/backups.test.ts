@@ -1,4 +1,7 @@
+import { FileSystemError } from "@quorate/runtime";
+import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { expect, it } from "vitest";
+import { backUpToDirectory } from "../src/backups.ts";
 import { OPCODE, STATUS } from "../src/protocol/codes.ts";
 import { generator, SESSIONS, Side } from "./comparison.ts";
 import { authenticate, create, FLAG, RawClient, request } from "./raw-client.ts";
@@ -75,3 +78,22 @@ it("overwrites neither a file nor an ensemble with znodes", async () => {
   await expect(keeper.restore(newPath())).rejects.toMatchObject({ code: "not-found" });
   expect((await client.call(request(OPCODE.exists, "/a", false))).status).toBe(STATUS.ok);
 });
+
+it.each(["write", "rename"])(
+  "removes what a crash at a %s has left in the directory of backups",
+  async (fatal) => {
+    const disk = new MemoryFileSystem();
+    const { keeper } = await start(newPath(), disk);
+    let isDead = false;
+    disk.onOperation = ({ operation, path }) => {
+      if (!path.startsWith("/backups/")) return;
+      isDead ||= operation === fatal && (fatal === "write" || !path.includes("partial"));
+      if (isDead) throw new FileSystemError("io-error", path, "the process is dead");
+    };
+    await expect(backUpToDirectory(keeper, "/backups", disk, new Date(0))).rejects.toThrow("dead");
+    expect(await disk.list("/backups")).toHaveLength(1);
+    disk.onOperation = () => {};
+    await backUpToDirectory(keeper, "/backups", disk, new Date(1));
+    expect(await disk.list("/backups")).toEqual(["keeper-1970-01-01T00-00-00.001Z.backup"]);
+  },
+);

@@ -1,12 +1,11 @@
 import type { Consensus } from "@quorate/replication/member";
-import { openBackup } from "@quorate/replication/replicate";
 import { FileSystemError, seededRandom } from "@quorate/runtime";
 import { replaceFile } from "@quorate/runtime/internal";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
-import { A, B, C, createLab, type Node, type Options, PEERS, second, soupOf } from "./lab.ts";
+import { createBackupLab, diskWith, TO } from "./backup-lab.ts";
+import { A, B, C, type Node, type Options, PEERS, second, soupOf } from "./lab.ts";
 
-const TO = "/backups";
 const MINUTE = 60_000;
 const INTERVAL_MS = 5_000;
 const SCHEDULED: Options = {
@@ -14,54 +13,6 @@ const SCHEDULED: Options = {
   backups: { to: TO, intervalMs: INTERVAL_MS, keep: 3 },
 };
 const RESTORING: Options = { ...SCHEDULED, restoreFrom: TO };
-
-/** Returns a new disk on which `TO` is a mount of `shared`. */
-function diskWith(shared: MemoryFileSystem): MemoryFileSystem {
-  const disk = new MemoryFileSystem();
-  for (const name of [
-    "open",
-    "rename",
-    "list",
-    "remove",
-    "makeDirectory",
-    "syncDirectory",
-  ] as const) {
-    const own = disk[name].bind(disk) as (...args: unknown[]) => never;
-    disk[name] = (path: string, ...rest: unknown[]) =>
-      path.startsWith(TO)
-        ? (Reflect.apply(shared[name], shared, [path, ...rest]) as never)
-        : own(path, ...rest);
-  }
-  return disk;
-}
-
-function createBackupLab(consensus: Consensus) {
-  const lab = createLab(consensus);
-  const shared = new MemoryFileSystem();
-  for (const address of PEERS) lab.disks.set(address, diskWith(shared));
-  const names = (): Promise<string[]> => shared.list(TO).catch(() => []);
-  const soupIn = async (name: string): Promise<number> =>
-    (await openBackup<{ state: { soup: number } }>(`${TO}/${name}`, { fileSystem: shared })).state
-      .soup;
-  return {
-    ...lab,
-    shared,
-    names,
-    /** The soup in each backup, oldest first. */
-    soups: async () =>
-      Promise.all((await names()).filter((name) => name.endsWith(".backup")).map(soupIn)),
-    loseAllDisks: async (): Promise<void> => {
-      for (const address of PEERS) await lab.kill(address);
-      for (const address of PEERS) lab.disks.set(address, diskWith(shared));
-    },
-    /** Unlike `startAll`, it does not wait until the nodes serve. */
-    launchAll: async (optionsOf: (address: string) => Options): Promise<Node[]> => {
-      const nodes: Node[] = [];
-      for (const address of PEERS) nodes.push(await lab.start(address, optionsOf(address)));
-      return nodes;
-    },
-  };
-}
 
 const problemsOf = (nodes: readonly Node[]): string =>
   nodes.flatMap((node) => node.explain()).join("\n");
@@ -140,29 +91,51 @@ export function scheduledBackupCases(consensus: Consensus): void {
     expect([problemsOf(nodes), await names()]).toEqual([expect.stringContaining("corrupt"), []]);
   });
 
-  test("a cluster that has started empty displaces no backup, even after calls", async () => {
+  test("a cluster with another store ID displaces no backup, even after calls", async () => {
     const { startAll, done, clock, soups } = await afterLoss();
+    await startAll({ state: SCHEDULED.state });
     const nodes = await startAll(SCHEDULED);
     for (let round = 0; round < 5; round++) {
       await done(nodes[0].actions.buy(100));
       await clock.advance(INTERVAL_MS);
     }
     expect(await soups()).toEqual([997, 993]);
-    expect(problemsOf(nodes)).toContain("has other data than this cluster");
+    expect(problemsOf(nodes)).toMatch(/has the store ID \w{12} and this cluster has \w{12}/);
   });
 
-  test("with restoreFrom, the first read of a new cluster sees the newest backup, and the backups continue", async () => {
-    const { launchAll, done, clock, soups, warn } = await afterLoss();
-    const nodes = await launchAll(() => RESTORING);
-    expect(await done(Promise.all(nodes.map((node) => node.read(soupOf))))).toEqual([
-      993, 993, 993,
-    ]);
-    await clock.advance(2 * INTERVAL_MS);
-    expect(await soups()).toEqual([997, 993, 993]);
-    await done(nodes[0]!.actions.buy(3));
-    await clock.advance(2 * INTERVAL_MS);
-    expect([problemsOf(nodes), await soups()]).toEqual(["", [993, 993, 990]]);
-    expect(warn).not.toHaveBeenCalled();
+  test.each([
+    ["backups", SCHEDULED],
+    ["restoreFrom", RESTORING],
+  ])(
+    "with %s, the first read of a new cluster sees the newest backup, and the backups continue",
+    async (_, options) => {
+      const { launchAll, done, clock, soups, warn } = await afterLoss();
+      const nodes = await launchAll(() => options);
+      expect(await done(Promise.all(nodes.map((node) => node.read(soupOf))))).toEqual([
+        993, 993, 993,
+      ]);
+      await clock.advance(2 * INTERVAL_MS);
+      expect(await soups()).toEqual([997, 993, 993]);
+      await done(nodes[0]!.actions.buy(3));
+      await clock.advance(2 * INTERVAL_MS);
+      expect([problemsOf(nodes), await soups()]).toEqual(["", [997, 993, 993, 990]]);
+      expect(warn).not.toHaveBeenCalled();
+    },
+  );
+
+  test("a new cluster does not start empty while one member cannot list the location", async () => {
+    const { launchAll, done, clock, disks } = createBackupLab(consensus);
+    const volume = new MemoryFileSystem();
+    disks.set(B, diskWith(volume));
+    volume.onOperation = ({ path }) => {
+      throw new FileSystemError("io-error", path, "the mount is stale");
+    };
+    const nodes = await launchAll(() => SCHEDULED);
+    await clock.advance(MINUTE / 2);
+    expect(nodes.map((node) => node.status().isReady)).toEqual([false, false, false]);
+    expect(problemsOf(nodes)).toContain("the mount is stale");
+    volume.onOperation = () => {};
+    expect(await done(nodes[0]!.read(soupOf))).toBe(1_000);
   });
 
   test("a cluster that restores an older backup writes its own immediately, so the newer does not return", async () => {
@@ -207,10 +180,18 @@ export function scheduledBackupCases(consensus: Consensus): void {
     "a new cluster does not start empty if only %s has restoreFrom",
     async (only) => {
       const { launchAll, done } = await afterLoss();
-      const nodes = await launchAll((address) => (address === only ? RESTORING : SCHEDULED));
+      const others = { state: SCHEDULED.state };
+      const nodes = await launchAll((address) => (address === only ? RESTORING : others));
       expect(await done(nodes[0]!.read(soupOf))).toBe(993);
     },
   );
+
+  test("one member's restoreFrom overrides the location of the others' backups", async () => {
+    const { launchAll, done, names } = await afterLoss();
+    const older = { ...SCHEDULED, restoreFrom: `${TO}/${(await names())[0]}` };
+    const nodes = await launchAll((address) => (address === C ? older : SCHEDULED));
+    expect(await done(nodes[0]!.read(soupOf))).toBe(997);
+  });
 
   test.each(["has no backup", "corrupt"])(
     "a new cluster serves nothing while it reports: %s",
@@ -249,7 +230,7 @@ export function scheduledBackupCases(consensus: Consensus): void {
       const soup = await done(a.read(soupOf));
       for (const address of PEERS) await kill(address);
       for (const [address, volume] of volumes) disks.set(address, diskWith(volume));
-      expect(await done((await startAll(RESTORING))[0].read(soupOf))).toBe(soup);
+      expect(await done((await startAll(SCHEDULED))[0].read(soupOf))).toBe(soup);
     },
   );
 

@@ -12,6 +12,8 @@ import { decodeImage, encodeImage } from "../replica/state-image.ts";
 import { listTimers } from "../timers/timer-control.ts";
 
 type StoredBackup = VersionedState & Pick<StateBackup, "createdAtMs" | "index">;
+/** A file has the store ID under the name `history`. */
+type Header = StoredBackup & { readonly history?: string };
 
 /** The contents of a backup. Changing them does not change the file. */
 export interface StateBackup<State = unknown> {
@@ -49,11 +51,11 @@ export async function openBackup<D extends { readonly state: unknown }>(
 /** Writes a backup to an empty file. */
 export function writeBackup(
   file: File,
-  { version, declared, index, history, lastChange, ...contents }: FrozenReplica,
+  { version, declared, index, storeId, lastChange, ...contents }: FrozenReplica,
   createdAtMs: number,
   signal?: AbortSignal,
 ): Promise<void> {
-  const header = { version, declared, createdAtMs, index, history, lastChange };
+  const header = { version, declared, createdAtMs, index, history: storeId, lastChange };
   const chunks = async function* (): AsyncIterable<Uint8Array> {
     for (const chunk of encodeImage("backup", { ...contents, header })) {
       signal?.throwIfAborted();
@@ -67,8 +69,8 @@ export function writeBackup(
 export function readBackup(fileSystem: FileSystem, path: string): Promise<StoredBackup> {
   return withVerified(fileSystem, path, async (body) => {
     const { header, state, timers } = await decodeImage("backup", body.read());
-    const { version, declared, createdAtMs, index, history, lastChange } = header as StoredBackup;
-    return { state, timers, version, declared, createdAtMs, index, history, lastChange };
+    const { version, declared, createdAtMs, index, history, lastChange } = header as Header;
+    return { state, timers, version, declared, createdAtMs, index, storeId: history, lastChange };
   });
 }
 

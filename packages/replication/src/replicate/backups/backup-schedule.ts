@@ -10,13 +10,15 @@ import type { FrozenReplica, Replica } from "../replica/replica.ts";
 import { verifyBackup, writeBackup } from "./backup-file.ts";
 import { type BackupName, digest, formatName, parseNames } from "./backup-names.ts";
 import type { BackupStore } from "./backup-store.ts";
+import { CHECK_MS, Claim } from "./claim.ts";
+import { readLocation } from "./location.ts";
 
 /** Where and how often a cluster writes backups. */
 export interface BackupOptions {
   /**
    * A directory, or `s3://BUCKET/PREFIX`. A bucket needs the package
    * `@aws-sdk/client-s3`, and is configured by the `AWS_` environment variables. Each cluster needs
-   * its own location.
+   * its own location. A new cluster restores the newest backup from there, if there is any.
    */
   readonly to: string;
   /** Time between two backups, in milliseconds. An unchanged state is skipped. @default 3_600_000 */
@@ -71,6 +73,7 @@ export class BackupSchedule {
   readonly #to: string;
   readonly #intervalMs: number;
   readonly #keep: number;
+  readonly #claim: Claim;
   readonly #metrics = { backups: 0, failedBackups: 0, backupTimestampMs: 0 };
   #problem: string | undefined;
   /** The start of the attempt in progress. */
@@ -81,6 +84,7 @@ export class BackupSchedule {
     this.#to = to;
     this.#intervalMs = intervalMs;
     this.#keep = keep;
+    this.#claim = new Claim(to, parts);
   }
 
   metrics(): BackupMetrics {
@@ -95,7 +99,8 @@ export class BackupSchedule {
         `no backups are written, because the leader ${leader} does not have the option backups`,
       ];
     const takenMs = this.#parts.clock.now() - (this.#startedMs ?? Infinity);
-    if (takenMs < STALL_MS) return this.#problem === undefined ? [] : [this.#problem];
+    if (takenMs < STALL_MS)
+      return [this.#problem, this.#claim.conflict].filter((line) => line !== undefined);
     return [`the backup to ${this.#to} has not finished after ${Math.round(takenMs / 1_000)} s`];
   }
 
@@ -107,6 +112,7 @@ export class BackupSchedule {
       if (!this.#isLeader) {
         dueMs = 0;
         this.#problem = undefined;
+        this.#claim.reset();
       } else if (readiness.isReady && clock.now() >= dueMs) {
         dueMs = await readiness.track(this.#attempt());
       }
@@ -126,7 +132,7 @@ export class BackupSchedule {
     try {
       const waitMs = await this.#backUpIfDue();
       this.#problem = undefined;
-      return startedMs + waitMs;
+      return startedMs + Math.min(waitMs, CHECK_MS);
     } catch (error) {
       if (signal.aborted || !this.#isLeader) return 0;
       const problem = `the backup to ${this.#to} failed: ${messageOf(error)}`;
@@ -144,71 +150,77 @@ export class BackupSchedule {
   async #backUpIfDue(): Promise<number> {
     const { store, reads, peers, log } = this.#parts;
     // Listing before the read ensures that a higher sequence number never has an older state.
-    const names = await store.list();
-    const existing = parseNames(names);
-    const newest = existing.at(-1);
+    const names = await this.#claim.list();
+    const { backups } = readLocation(names);
     const contents = await reads.latest(() => log.machine.freeze());
     try {
       const { timeMs } = peers;
-      const identity = this.#identify(contents, newest);
-      const cluster = digest(log.status().clusterId ?? "");
-      // A restore may have passed over the newest backup, which a second restore must not bring back.
-      const own = newest?.cluster === cluster ? newest : undefined;
-      if (!identity || identity.change === own?.change) {
+      const lineage = this.#lineageOf(contents, backups.at(-1));
+      if (!this.#isLeader) return 0;
+      if (!lineage) {
         this.#metrics.backupTimestampMs = timeMs;
         return this.#intervalMs;
       }
-      // A time in the future comes from a wrong clock, and must not postpone the backup.
-      const ageMs = timeMs - (own?.createdAtMs ?? -Infinity);
-      if (own && ageMs >= 0 && ageMs < this.#intervalMs) {
-        this.#metrics.backupTimestampMs = Math.max(
-          this.#metrics.backupTimestampMs,
-          own.createdAtMs,
-        );
-        return this.#intervalMs - ageMs;
+      const storeId = digest(lineage.storeId);
+      const change = digest(lineage.lastChange);
+      const history = digest(log.status().clusterId ?? "");
+      const mayDelete = await this.#claim.renew(names, history, change);
+      const isPrunable = (backup: BackupName): boolean =>
+        backup.storeId === storeId && mayDelete(backup.history);
+      // A restore may have passed over the newest backup, which a second restore must not bring back.
+      const own = backups.findLast((backup) => backup.history === history);
+      const waitMs = own && this.#waitAfter(own, change, timeMs);
+      if (waitMs) {
+        await this.#prune(names, isPrunable);
+        return waitMs;
       }
-      if (!this.#isLeader) return 0;
-      const { history, lastChange, change } = identity;
-      const sequence = (newest?.sequence ?? 0) + 1;
-      const name = formatName({
-        sequence,
-        createdAtMs: timeMs,
-        history: digest(history),
-        change,
-        cluster,
-      });
-      await store.put(name, (path) =>
-        this.#write(path, { ...contents, history, lastChange }, timeMs),
-      );
+      // A crash may have left files that take the room for this backup. A failure to remove them
+      // must not prevent it, and is reported afterwards.
+      await this.#prune(names, isPrunable).catch(() => {});
+      const sequence = (parseNames(names).at(-1)?.sequence ?? 0) + 1;
+      const name = formatName({ sequence, createdAtMs: timeMs, storeId, change, history });
+      await store.put(name, (path) => this.#write(path, { ...contents, ...lineage }, timeMs));
       this.#metrics.backups++;
       this.#metrics.backupTimestampMs = timeMs;
-      await this.#prune(names, digest(history));
+      await this.#prune([...names, name], isPrunable);
       return this.#intervalMs;
     } finally {
       contents.release();
     }
   }
 
-  /** Returns undefined for an unchanged initial state. Throws if the store has other data. */
-  #identify(
+  /** Returns the time until the backup after `own` is due, and records how current `own` is. */
+  #waitAfter(own: BackupName, change: string, timeMs: number): number {
+    const metrics = this.#metrics;
+    if (change === own.change) {
+      metrics.backupTimestampMs = timeMs;
+      return this.#intervalMs;
+    }
+    // A time in the future comes from a wrong clock, and must not postpone the backup.
+    const ageMs = timeMs - own.createdAtMs;
+    if (ageMs < 0 || ageMs >= this.#intervalMs) return 0;
+    metrics.backupTimestampMs = Math.max(metrics.backupTimestampMs, own.createdAtMs);
+    return this.#intervalMs - ageMs;
+  }
+
+  /** Returns undefined for an unchanged initial state. Throws if `newest` is of another store. */
+  #lineageOf(
     contents: FrozenReplica,
     newest: BackupName | undefined,
-  ): { history: string; lastChange: string; change: string } | undefined {
+  ): { storeId: string; lastChange: string } | undefined {
     const { log } = this.#parts;
     // A state that was stored before these two were recorded has neither.
-    const { history = log.status().clusterId ?? "" } = contents;
-    const { lastChange = log.machine.isUsed ? history : undefined } = contents;
-    if (newest && newest.history !== digest(history)) {
+    const { storeId = log.status().clusterId ?? "" } = contents;
+    const { lastChange = log.machine.isUsed ? storeId : undefined } = contents;
+    if (newest && newest.storeId !== digest(storeId)) {
       throw new Error(
-        `its newest backup, ${newest.name}, has other data than this cluster, so nothing is ` +
-          "written or deleted. If this cluster has lost its data, stop all nodes, move their " +
-          "directories aside, and start them with restoreFrom. Otherwise " +
-          "move the backups away, or choose another location",
+        `its newest backup, ${newest.name}, has the store ID ${newest.storeId} and this cluster ` +
+          `has ${digest(storeId)}, so nothing is written or deleted. To restore that backup, stop ` +
+          "all nodes and start them with empty directories. Otherwise move the backups away, or " +
+          "choose another location",
       );
     }
-    return lastChange === undefined
-      ? undefined
-      : { history, lastChange, change: digest(lastChange) };
+    return lastChange === undefined ? undefined : { storeId, lastChange };
   }
 
   async #write(path: string, contents: FrozenReplica, createdAtMs: number): Promise<void> {
@@ -223,14 +235,15 @@ export class BackupSchedule {
     await verifyBackup(fileSystem, path);
   }
 
-  /** @param names The contents of the store before the new backup was added. */
-  async #prune(names: readonly string[], history: string): Promise<void> {
+  /** Removes the unfinished backups among `names`, and all but the newest `keep` of the others. */
+  async #prune(names: readonly string[], isPrunable: (of: BackupName) => boolean): Promise<void> {
     const { store } = this.#parts;
-    const own = parseNames(names).filter((backup) => backup.history === history);
-    const surplus = own.slice(0, Math.max(0, own.length + 1 - this.#keep));
-    for (const { name } of surplus) await store.remove(name);
-    const unfinished = names.filter((name) => name.endsWith(UNFINISHED));
-    for (const { name } of parseNames(unfinished.map((each) => each.slice(0, -UNFINISHED.length))))
+    const unfinished = names
+      .filter((name) => name.endsWith(UNFINISHED))
+      .map((name) => name.slice(0, -UNFINISHED.length));
+    for (const { name } of parseNames(unfinished).filter(isPrunable))
       await store.remove(name + UNFINISHED);
+    for (const { name } of parseNames(names).filter(isPrunable).slice(0, -this.#keep))
+      await store.remove(name);
   }
 }

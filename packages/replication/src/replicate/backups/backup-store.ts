@@ -1,5 +1,6 @@
 /** The places for scheduled backups: a directory or an S3 bucket. */
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import {
   type Clock,
   type FileSystem,
@@ -7,7 +8,7 @@ import {
   type ObjectStore,
   type Random,
 } from "@quorate/runtime";
-import { ifExists } from "@quorate/runtime/internal";
+import { ifExists, replaceFile } from "@quorate/runtime/internal";
 import { bucketObjects, UNFINISHED } from "@quorate/runtime/objects/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import {
@@ -23,6 +24,8 @@ export interface BackupStore {
   list(): Promise<string[]>;
   /** Lets `create` write a new file. Only if that succeeds does it get the name, durably. */
   put(name: string, create: (path: string) => Promise<void>): Promise<void>;
+  /** Creates an empty file, durably. */
+  mark(name: string): Promise<void>;
   /** Lets `read` use a backup as a file of the node's file system. */
   get<Result>(name: string, read: (path: string) => Promise<Result>): Promise<Result>;
   remove(name: string): Promise<void>;
@@ -85,6 +88,7 @@ function directoryStore(fileSystem: FileSystem, directory: string): BackupStore 
       }
       await fileSystem.syncDirectory(directory);
     },
+    mark: (name) => replaceFile(fileSystem, join(directory, name), ""),
     get: (name, read) => read(join(directory, name)),
     remove: (name) => ifExists(fileSystem.remove(join(directory, name))),
   };
@@ -98,6 +102,7 @@ function stagedStore(objects: ObjectStore, { fileSystem, directory }: StoreParts
       new StagedFile(fileSystem, directory, "upload").send(create, (chunks) =>
         objects.put(name, chunks),
       ),
+    mark: (name) => objects.put(name, Readable.from([])),
     get: (name, read) =>
       new StagedFile(fileSystem, directory, "download").receive(name, objects.get(name), read),
     remove: (name) => objects.remove(name),

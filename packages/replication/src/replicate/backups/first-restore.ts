@@ -6,9 +6,11 @@ import { migrate, type VersionedState } from "../replica/migration.ts";
 import { readBackup } from "./backup-file.ts";
 import { parseNames } from "./backup-names.ts";
 import { type BackupStore, openStore, type StoreParts } from "./backup-store.ts";
+import { newestBackup } from "./location.ts";
 
 type Parts = StoreParts & { readonly program: Program };
 
+const FILE = /^(.*[/\\])?([^/\\]+\.backup)$/s;
 /** Minimum time between the end of one attempt and the next. */
 const RETRY_MS = 500;
 /** The pause also grows with the last attempt, so that a large corrupt backup is rarely read. */
@@ -17,12 +19,14 @@ const PAUSE_FACTOR = 4;
 const SILENT_MEMBER_MS = 10_000;
 
 /**
- * Loads the backup that `restoreFrom` names. It never falls back on an older backup or an empty
- * state, because either would lose data without anyone deciding so.
+ * Loads the backup that `restoreFrom` names. It never falls back on an older backup, nor on an
+ * empty state while there may be a backup, because either would lose data without anyone deciding so.
  */
 export class FirstRestore {
   /** The newest backup that this node sees. Null if there is none, and undefined if that is unknown. */
   newest: string | null | undefined;
+  /** Whether the location is that of `backups`, which is empty at the very first start. */
+  readonly isDefault: boolean;
   readonly #restoreFrom: string;
   readonly #parts: Parts;
   readonly #store: BackupStore;
@@ -34,8 +38,9 @@ export class FirstRestore {
   #nextAttemptMs = 0;
 
   /** @throws {ReplicationError} `invalid-option`. */
-  constructor(restoreFrom: string, parts: Parts) {
-    const [, directory, name] = /^(.*[/\\])?([^/\\]+\.backup)$/s.exec(restoreFrom) ?? [];
+  constructor(restoreFrom: string, isDefault: boolean, parts: Parts) {
+    const [, directory, name] = (isDefault ? null : FILE.exec(restoreFrom)) ?? [];
+    this.isDefault = isDefault;
     this.#restoreFrom = restoreFrom;
     this.#parts = parts;
     this.#store = openStore(name ? (directory ?? ".") : restoreFrom, parts);
@@ -50,15 +55,16 @@ export class FirstRestore {
   }
 
   /**
-   * Resolves to the migrated backup. Resolves to undefined if that fails, if another member will
-   * restore, or if it is too early to retry.
+   * Resolves to the migrated backup, or to `none` at the very first start. Resolves to undefined if
+   * that fails, if another member will restore, or if it is too early to retry.
    */
-  async attempt(address: string, peers: Peers): Promise<VersionedState | undefined> {
+  async attempt(address: string, peers: Peers): Promise<VersionedState | "none" | undefined> {
     const { program, fileSystem, clock, signal } = this.#parts;
     const startedMs = clock.now();
     if (startedMs < this.#nextAttemptMs) return undefined;
     try {
       const name = this.#name ?? (await this.#choose(address, peers));
+      if (name === null) return "none";
       const stored = name && (await this.#store.get(name, (path) => readBackup(fileSystem, path)));
       const backup = stored ? await migrate(program, stored, peers.timeMs, clock) : undefined;
       this.#problem = undefined;
@@ -77,12 +83,22 @@ export class FirstRestore {
 
   /**
    * Returns a name if this node is the one to restore. The members compare their newest backups,
-   * because each may have a directory of its own, with the backups of its terms as leader.
+   * because each may have a directory of its own, with the backups of its terms as leader. Returns
+   * null if the cluster may start empty.
    */
-  async #choose(address: string, peers: Peers): Promise<string | undefined> {
+  async #choose(address: string, peers: Peers): Promise<string | null | undefined> {
     const { clock } = this.#parts;
-    this.newest = parseNames(await this.#store.list()).at(-1)?.name ?? null;
+    // A member's `restoreFrom` overrides the default of the others.
+    const isOverridden = (): boolean =>
+      this.isDefault && peers.backupProfiles.some(([, one]) => one.restores && !one.isDefault);
+    try {
+      this.newest = isOverridden() ? null : (newestBackup(await this.#store.list()) ?? null);
+    } catch (error) {
+      this.newest = undefined;
+      throw error;
+    }
     await peers.poll();
+    if (isOverridden()) return undefined;
     this.#firstPollMs ??= clock.now();
     const awaitsMember =
       peers.silent.length > 0 && clock.now() < this.#firstPollMs + SILENT_MEMBER_MS;
@@ -94,17 +110,24 @@ export class FirstRestore {
       )
       .toSorted((a, b) => b.createdAtMs - a.createdAtMs || (a.member < b.member ? -1 : 1));
     const [best] = candidates;
-    if (!best) {
+    if (!best && this.isDefault) {
+      if (peers.silent.length === 0) return null;
       throw new Error(
-        "it has no backup. Check the location. If this is the first start of the application, " +
+        `it has no backup here, but ${peers.silent.join(" and ")} may see one. Start all nodes, or ` +
           "run `quorate-replicate restore --empty`",
       );
     }
-    const rival = candidates.find(({ history }) => history !== best.history);
+    if (!best) {
+      throw new Error(
+        "it has no backup. Check the location. If this is the first start of the application, " +
+          "remove restoreFrom, or run `quorate-replicate restore --empty`",
+      );
+    }
+    const rival = candidates.find(({ storeId }) => storeId !== best.storeId);
     if (!rival) return best.member === address ? best.name : undefined;
     throw new Error(
-      `${best.name} on ${best.member} and ${rival.name} on ${rival.member} have the data of ` +
-        "different clusters. Name the right file in restoreFrom",
+      `${best.name} on ${best.member} and ${rival.name} on ${rival.member} have different ` +
+        "store IDs. Name the right file in restoreFrom",
     );
   }
 }

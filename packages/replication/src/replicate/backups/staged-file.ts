@@ -12,6 +12,8 @@ import {
 import { ReplicationError } from "../../replication-error.ts";
 import { corruptBackup } from "./backup-file.ts";
 
+const STAGED = /^\.?(upload|download|operator)\.staged(\.|$)/;
+
 /**
  * A backup in the node's directory, on its way to or from another machine. It leaves as it is on
  * the disk, so the backups of an encrypted node stay encrypted.
@@ -22,7 +24,11 @@ export class StagedFile {
   readonly #path: string;
 
   /** @param purpose Names the file, so that the next use removes one that a crash has left. */
-  constructor(fileSystem: FileSystem, directory: string, purpose: string) {
+  constructor(
+    fileSystem: FileSystem,
+    directory: string,
+    purpose: "upload" | "download" | "operator",
+  ) {
     this.#fileSystem = fileSystem;
     this.#disk = belowEncryption(fileSystem);
     this.#path = join(directory, `${purpose}.staged`);
@@ -60,6 +66,12 @@ export class StagedFile {
       await ifExists(this.#fileSystem.remove(this.#path));
     }
   }
+}
+
+/** Removes the staged files that a crash has left, with their temporary files. Never rejects. */
+export async function removeStagedFiles(fileSystem: FileSystem, directory: string): Promise<void> {
+  for (const name of await fileSystem.list(directory).catch(() => []))
+    if (STAGED.test(name)) await fileSystem.remove(join(directory, name)).catch(() => {});
 }
 
 function belowEncryption(fileSystem: FileSystem): FileSystem {

@@ -119,7 +119,7 @@ export interface InstallEffects {
   readonly hold?: boolean;
   /** Whether the state comes from a backup. */
   readonly isRestored?: boolean;
-  /** Replaces `Progress.history`. */
+  /** Replaces the store ID. */
   readonly history?: string | undefined;
   /** The value for `Progress.lastChange`, if the state is that of a backup. */
   readonly lastChange?: string | undefined;

@@ -59,7 +59,7 @@ export interface EarlyParts {
   readonly results: ClientResults;
   /** Undefined without `backups`. */
   readonly store: BackupStore | undefined;
-  /** Undefined without `restoreFrom`. */
+  /** Undefined without `backups` and `restoreFrom`. */
   readonly firstRestore: FirstRestore | undefined;
   /** Aborts when the node begins to stop, and ends the work of `backups` and `restoreFrom`. */
   readonly stopBackups: AbortController;
@@ -109,8 +109,9 @@ export function createEarlyParts(settings: Settings): EarlyParts {
   });
   const stopBackups = new AbortController();
   const storeParts = { ...settings, signal: stopBackups.signal };
+  const source = restoreFrom ?? backups?.to;
   const firstRestore =
-    restoreFrom === undefined ? undefined : new FirstRestore(restoreFrom, storeParts);
+    source === undefined ? undefined : new FirstRestore(source, !restoreFrom, storeParts);
   const store = backups && openStore(backups.to, storeParts);
   return { caller, replica, history, hub, results, store, firstRestore, stopBackups };
 }
@@ -126,6 +127,7 @@ export function createNodeParts(
   const backupProfile = (): BackupProfile => ({
     writes: store !== undefined,
     restores: firstRestore !== undefined,
+    isDefault: firstRestore?.isDefault,
     newest: firstRestore?.newest,
   });
   const peers = new Peers({ ...base, backupProfile });

@@ -14,6 +14,7 @@ import { startRunningMember } from "../../member/start-member.ts";
 import { validate } from "../../replication-error.ts";
 import type { Replicated } from "../api/replicated.ts";
 import { BACKUP_OPTIONS_RULE, type BackupOptions } from "../backups/backup-schedule.ts";
+import { removeStagedFiles } from "../backups/staged-file.ts";
 import {
   type Actions,
   type Definition,
@@ -65,8 +66,9 @@ export interface ReplicateOptions<
   /**
    * A location of `backups`, or one file that ends in `.backup`. A new cluster serves nothing until
    * it has installed the newest backup from there. It has no effect on a cluster that has a state.
+   * Unlike the default, it also makes the cluster wait if the location is empty.
    *
-   * @default none
+   * @default backups.to
    */
   readonly restoreFrom?: string | undefined;
 }
@@ -154,8 +156,13 @@ export async function replicateWith<
     fileSystem: testCluster?.backupFileSystem ?? fileSystem,
   };
   return outsideTraces(() =>
-    ReplicatedNode.start<StateOf<State>, A, Q & QueriesOf<State>>(settings, (machine) =>
-      startRunningMember({ ...memberOptions, log }, { ...injected, consensus, machine }),
-    ),
+    ReplicatedNode.start<StateOf<State>, A, Q & QueriesOf<State>>(settings, async (machine) => {
+      const member = await startRunningMember(
+        { ...memberOptions, log },
+        { ...injected, consensus, machine },
+      );
+      await removeStagedFiles(fileSystem, settings.directory);
+      return member;
+    }),
   );
 }

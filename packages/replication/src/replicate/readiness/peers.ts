@@ -19,8 +19,10 @@ interface Parts {
 export interface BackupProfile {
   /** Whether it has `backups`. */
   readonly writes?: boolean;
-  /** Whether it has `restoreFrom`. */
+  /** Whether it has `restoreFrom`, or `backups` in its place. */
   readonly restores?: boolean;
+  /** Same as in `FirstRestore`. */
+  readonly isDefault?: boolean | undefined;
   /** Same as in `FirstRestore`. */
   readonly newest?: string | null | undefined;
 }
@@ -184,7 +186,7 @@ export class Peers {
     return [...this.#peers].map(([node, { backups = {} }]) => [node, backups]);
   }
 
-  /** Whether another running member has `restoreFrom`, so that this one must not start empty. */
+  /** Whether another running member restores backups, so that this one must not start empty. */
   get anyAwaitsBackup(): boolean {
     return this.backupProfiles.some(([, { restores }]) => restores);
   }

@@ -16,7 +16,7 @@ export type Phase =
   | "migration-failed"
   /** The replica may lack entries that were committed before the node started. */
   | "catching-up"
-  /** The cluster has no state, and a member has `restoreFrom`. */
+  /** The cluster has no state, and a member has `backups` or `restoreFrom`. */
   | "awaiting-backup"
   /** The cluster has no state, and gets that of the `state` option. */
   | "initializing"
@@ -79,7 +79,7 @@ export interface Facts {
   readonly program: Program;
   readonly replica: Replica;
   readonly peers: Peers;
-  /** Undefined without `restoreFrom`. */
+  /** Undefined without `backups` and `restoreFrom`. */
   readonly firstRestore: { explain(): string } | undefined;
   /** The version of the state when this node caught up. Undefined until then. */
   versionAtCatchUp: number | undefined;

@@ -11,7 +11,7 @@ import { declaredOf, propertiesOf, renamedProperties } from "./declared-properti
 
 /** Same as in `Progress`. Backups and states of earlier releases have neither. */
 export interface Lineage {
-  readonly history?: string | undefined;
+  readonly storeId?: string | undefined;
   readonly lastChange?: string | undefined;
 }
 
@@ -59,8 +59,8 @@ export async function migrate(
     const kept = declared.filter((name) =>
       [program.state, result].some((one) => Object.hasOwn(one, name)),
     );
-    const { history } = old;
-    return { history, state: result, version: program.version, timers, declared: kept };
+    const { storeId } = old;
+    return { storeId, state: result, version: program.version, timers, declared: kept };
   } catch (cause) {
     const message = `cannot migrate the state from version ${version} to ${program.version}`;
     throw new ReplicationError("version-mismatch", `${message}: ${messageOf(cause)}`, { cause });

@@ -17,7 +17,7 @@ export interface Progress {
   /** The pieces of a divided entry that have arrived. */
   pieces?: { readonly id: string; readonly bytes: Uint8Array[] } | undefined;
   isRestored?: boolean;
-  /** Random ID of the data, which a migration, a recovery and a restore all retain. */
+  /** The store ID, under its stored name. A migration, a recovery and a restore all retain it. */
   history?: string;
   /** Identifies the last change of the state or a timer. Absent while the initial state is unchanged. */
   lastChange?: string;

@@ -169,7 +169,7 @@ export class Replica implements StateMachine {
 
   get lineage(): Lineage {
     const { history, lastChange } = this.#progress;
-    return { history, lastChange };
+    return { storeId: history, lastChange };
   }
 
   /** Passes all later events to `observer`, after the observers that were added before it. */

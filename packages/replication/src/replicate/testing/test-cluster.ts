@@ -8,7 +8,7 @@ import type { Consensus } from "../../member/consensus.ts";
 import { MEMBER_DEPENDENCY_RULES } from "../../member/member-options.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
 import type { Replicated } from "../api/replicated.ts";
-import { parseNames } from "../backups/backup-names.ts";
+import { newestBackup } from "../backups/location.ts";
 import { connect } from "../client/connect.ts";
 import type { ReplicatedClient } from "../client/replicated-client.ts";
 import {
@@ -211,8 +211,8 @@ export async function replicateInMemoryWith<
 
 /** Returns the path of the newest scheduled backup, if `path` is a directory with any. */
 async function backupIn(fileSystem: FileSystem, path: string): Promise<string> {
-  const newest = parseNames(await fileSystem.list(path).catch(() => [])).at(-1);
-  return newest ? join(path, newest.name) : path;
+  const newest = newestBackup(await fileSystem.list(path).catch(() => []));
+  return newest ? join(path, newest) : path;
 }
 
 /** Throws for an invalid definition, before a node is stopped for it. */

@@ -15,7 +15,8 @@ import { encodeInSlices } from "../state/in-slices.ts";
 import type { ScheduledCall } from "../timers/timers.ts";
 
 /** The state that a transfer installs on all replicas. */
-export interface StateToSend extends InstallEffects {
+export interface StateToSend extends Omit<InstallEffects, "history"> {
+  readonly storeId?: string | undefined;
   readonly state: object;
   readonly timers: readonly ScheduledCall[];
   /** With `keepsState`, whether the timers are unchanged too. */
@@ -185,7 +186,7 @@ export class StateSender {
     const { clock, readiness } = this.#parts;
     const chosen = this.#isOpen(id) ? await choose() : undefined;
     if (!chosen) return undefined;
-    const { state, timers, keepsTimers, ...effects } = chosen;
+    const { state, timers, keepsTimers, storeId, ...effects } = chosen;
     const hasTimers = effects.keepsState ? !keepsTimers : timers.length > 0;
     const parts: EncodedState["parts"] = [];
     let frame = 0;
@@ -201,7 +202,7 @@ export class StateSender {
         frame++;
       }
     }
-    return { ...effects, parts, ...(timersFrom !== undefined && { timersFrom }) };
+    return { ...effects, history: storeId, parts, ...(timersFrom !== undefined && { timersFrom }) };
   }
 
   #mayBeMigrating(transfer: Transfer): boolean {

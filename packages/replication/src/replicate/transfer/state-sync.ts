@@ -25,9 +25,9 @@ interface Parts {
   readonly peers: Peers;
   readonly sender: StateSender;
   readonly writer: EntryWriter;
-  /** A random ID, which names the history if this node starts one. */
+  /** A random ID, which becomes the store ID if this node creates the store. */
   readonly caller: string;
-  /** Undefined without `restoreFrom`. */
+  /** Undefined without `backups` and `restoreFrom`. */
   readonly firstRestore: FirstRestore | undefined;
 }
 
@@ -133,7 +133,7 @@ export class StateSync {
     );
   }
 
-  /** Ends the wait of a new cluster with `restoreFrom`, by installing the initial state. */
+  /** Ends the wait of a new cluster for a backup, by installing the initial state. */
   async startEmpty(deadlineMs: number): Promise<void> {
     const { readiness, clock } = this.#parts;
     while (clock.now() < deadlineMs && !readiness.isStopped) {
@@ -145,11 +145,11 @@ export class StateSync {
     throw this.#unknown("the initial state may or may not be installed");
   }
 
-  /** A node without `restoreFrom` leaves this to the members that have it. */
+  /** A node without `backups` and `restoreFrom` leaves this to the members that have one. */
   async #restoreFirst(): Promise<void> {
     const { firstRestore, peers, log } = this.#parts;
     const backup = await firstRestore?.attempt(log.status().nodeId, peers);
-    if (backup) await this.#sendFirst(this.#restored(backup));
+    if (backup) await this.#sendFirst(backup === "none" ? this.#initial() : this.#restored(backup));
   }
 
   async #sendFirst(first: StateToSend): Promise<void> {
@@ -158,12 +158,12 @@ export class StateSync {
 
   #initial(): StateToSend {
     const { program, peers, caller } = this.#parts;
-    return { ...initialState(program, peers.timeMs), history: caller };
+    return { ...initialState(program, peers.timeMs), storeId: caller };
   }
 
   #restored(backup: VersionedState): StateToSend {
-    const { state, timers, version, declared, history = this.#parts.caller, lastChange } = backup;
-    return { state, timers, version, declared, history, lastChange, isRestored: true };
+    const { state, timers, version, declared, storeId = this.#parts.caller, lastChange } = backup;
+    return { state, timers, version, declared, storeId, lastChange, isRestored: true };
   }
 
   #unknown(problem: string): ReplicationError {
@@ -183,7 +183,7 @@ export class StateSync {
     if (this.#replica.isConverted) return undefined;
     const current = this.#current();
     const { program, caller } = this.#parts;
-    return { ...current, declared: declaredOf(current, program), history: caller };
+    return { ...current, declared: declaredOf(current, program), storeId: caller };
   }
 
   async #stateToMigrate(): Promise<VersionedState> {
