@@ -487,7 +487,21 @@ test.skipIf(missing !== "")(
       (await bucket.send("listObjectsV2", {})).Contents.map(({ Key }) => Key.slice(0, 15));
     await expect.poll(keys, EVENTUALLY).toEqual(["orders/00000003", "orders/00000004"]);
     await source.stop();
-    const restored = await start({ backups, restoreFrom: backups.to });
+    const restored = await start({ backups });
     expect(await restored.read(({ rooms }) => rooms.size)).toBe(4);
+    await expect.poll(() => restored.metrics().backups, EVENTUALLY).toBe(1);
+
+    const copy = await start({ backups });
+    await copy.actions.put("test", 1);
+    await expect.poll(() => restored.explain().join(), EVENTUALLY).toContain("two clusters");
+    await restored.actions.put("real", 1);
+    await expect.poll(() => copy.explain().join(), EVENTUALLY).toContain("is a copy of");
+    await expect.poll(() => restored.metrics().backups, EVENTUALLY).toBe(2);
+    await restored.stop();
+    const last = await start({ backups });
+    expect(await last.read(({ rooms }) => [...rooms.keys()].slice(4))).toEqual(["real"]);
+
+    const lost = await start({ backups: { to: "s3://missing/orders" } });
+    await expect.poll(() => lost.explain().join(), EVENTUALLY).toContain("cannot restore from");
   },
 );

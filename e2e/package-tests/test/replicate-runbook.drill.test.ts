@@ -28,7 +28,7 @@ const blocksOf = (page: string): string[] =>
     ([, text]) => text,
   );
 const [CERTIFICATES] = blocksOf("reference/replication-certificates.md");
-const [PROGRAM, SHELL, START_EMPTY, STATUS, GET, TRANSFER, REMOVE, ISSUE, BACKUP, RESTORE] =
+const [PROGRAM, SHELL, STATUS, GET, TRANSFER, REMOVE, ISSUE, BACKUP, RESTORE] =
   blocksOf("replicate-runbook.md");
 
 /** A directory from which programs can import the packages. */
@@ -81,7 +81,7 @@ async function createSite(algorithm: string) {
       expect(exitCode, report).toBe(0);
       return stdout;
     },
-    start: (names: string[], peers = names) => {
+    start: (names: string[], peers = names, variables = {}) => {
       const PEERS = peers.map((name) => addresses.get(name)).join();
       for (const NAME of names) {
         const env = {
@@ -90,6 +90,7 @@ async function createSite(algorithm: string) {
           ADDRESS: addresses.get(NAME),
           PEERS,
           BACKUPS: "backups",
+          ...variables,
         };
         const child = spawn(process.execPath, ["--no-warnings", "node.mts"], {
           cwd,
@@ -147,8 +148,6 @@ test.for(["raft", "paxos"])(
     };
     await follow(CERTIFICATES);
     start(["db1", "db2", "db3"]);
-    await untilStatus({ exitCode: 1, stdout: expect.stringContaining("restore --empty") });
-    await follow(START_EMPTY, "y\n");
     await untilStatus({ exitCode: 0 });
     const load = await startLoad(cwd, [addresses.get("db1")]);
     await load.progress();
@@ -198,11 +197,10 @@ test.for(["raft", "paxos"])(
     expect(value).toEqual(expect.arrayContaining(load.acknowledged.slice(-30)));
 
     await Promise.all(members.map(kill));
-    for (const name of [...members.map((each) => `${each}-data`), "backups"])
+    for (const name of members.map((each) => `${each}-data`))
       renameSync(join(cwd, name), join(cwd, `${name}-aside`));
-    start(members);
-    await untilStatus({ exitCode: 1, stdout: expect.stringContaining("has no backup") });
-    await follow(RESTORE, "y\n");
+    const [, variable, file] = /^export (\w+)=(\S+)/.exec(RESTORE);
+    start(members, members, { [variable]: file });
     await untilStatus({ exitCode: 0 });
     expect(await posts()).toEqual(await posts("--backup before-change.backup"));
   },
