@@ -143,7 +143,7 @@ export function sharedLocationCases(consensus: Consensus): void {
   test("an original that could not reach the location does not take its replacement for a copy", async () => {
     const { startNew, order, settle, drill, disks } = await startOriginal(consensus);
     const disk = disks.get(ORIGINAL)!;
-    const { list } = disk;
+    const list = disk.list.bind(disk);
     disk.list = (path) => Promise.reject(new FileSystemError("io-error", path, "unreachable"));
     await startNew(COPY).then(settle);
     disk.list = list;
