@@ -46,6 +46,33 @@ describe.each(releases("replicate-backup"))("a backup written on Raft by $releas
   });
 });
 
+describe.each(releases("backup-marks"))(
+  "a location that two clusters of $release shared",
+  (recording) => {
+    const start = async (location: string) => {
+      const stored = await storedData(recording);
+      const backups = { to: join(stored, location) };
+      return raft.replicate({
+        state: { orders: [] },
+        actions: {},
+        backups,
+        directory: join(stored, "new"),
+      });
+    };
+
+    it("restores the original, and still reports the copy", async () => {
+      await using node = await start("copied");
+      expect(await node.read((state) => state.orders)).toEqual(["first", "second"]);
+      await expect.poll(() => node.explain().join()).toContain("is a copy of");
+    });
+
+    it("restores neither of two rivals", async () => {
+      await using node = await start("rivals");
+      await expect.poll(() => node.explain().join()).toContain("ran at the same time");
+    });
+  },
+);
+
 describe.each(releases("stopped-replicate"))("nodes that $release stopped", (recording) => {
   it("need the action of the call that none has applied, and can then be migrated", async () => {
     const stored = await storedData(recording);
