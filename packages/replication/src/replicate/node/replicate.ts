@@ -68,7 +68,7 @@ export interface ReplicateOptions<
    * it has installed the newest backup from there. It has no effect on a cluster that has a state.
    * Unlike the default, it also makes the cluster wait if the location is empty.
    *
-   * @default backups.to
+   * @default `backups.to`
    */
   readonly restoreFrom?: string | undefined;
 }
