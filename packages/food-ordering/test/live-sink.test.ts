@@ -77,6 +77,7 @@ describe("the live counts in the store", () => {
     await writer.commit(await prepared(9, altona(1)));
     isFirst = true;
     await sink.recover({ id: "live" }, []);
+    writer = await sink.open({ id: "live", subtask: 0, subtasks: 1 });
     expect(await liveReport(kv, 5)).toMatchObject({ checkpoint: 0, orders: 0 });
     await writer.commit(await prepared(1, altona(2)));
     expect(await liveReport(kv, 5)).toMatchObject({ checkpoint: 1, orders: 2 });

@@ -1,18 +1,18 @@
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Sink } from "@quorate/stream";
 import { type BytesLike, utf8 } from "../byte-string.ts";
-import type { KvClient } from "../client/kv-client.ts";
+import type { ExtendedKvClient, KvClient } from "../client/kv-client.ts";
 import { KvError, validate } from "../kv-error.ts";
-import type { Delete, Put } from "../operation.ts";
+import type { Delete, Put, Range, Transaction } from "../operation.ts";
 import type { KeyValue, OperationResult } from "../operation-result.ts";
 import { withPrefix } from "../prefix.ts";
 import { put, range, remove, value } from "../transaction-parts.ts";
 
 export interface KvSinkOptions<T> {
-  readonly store: Pick<KvClient, "transaction">;
+  readonly store: Pick<KvClient, "transaction"> & Partial<Pick<ExtendedKvClient, "storeId">>;
   /**
-   * The prefix that the sink owns. The first run fails if the prefix already has keys. Do not add
-   * any later, because a rebuild deletes them all.
+   * The prefix that the sink owns. The first run fails if the prefix already has keys, or is
+   * within another sink's. Do not add any later, because a rebuild deletes them all.
    */
   readonly prefix: string;
   /**
@@ -45,7 +45,13 @@ interface KvTransaction<T> {
   /** The subtask that wrote the records. */
   readonly subtask?: number;
   readonly rows: readonly T[];
+  /** The last checkpoint that the subtask had written. Earlier versions did not record it. */
+  readonly writtenId?: number;
+  readonly storeId?: string | undefined;
 }
+
+/** Proves that a subtask has written a checkpoint to a store. Later checkpoints store it. */
+type Receipt = Pick<KvTransaction<never>, "subtask" | "writtenId" | "storeId">;
 
 /**
  * The *marker*: the key, under the prefix, that holds the ID of the last checkpoint written. Each
@@ -60,6 +66,7 @@ const TOO_LARGE: ReadonlySet<string> = new Set(["request-too-large", "too-many-o
 /** Pads any safe integer, so that byte order equals numeric order. */
 const ID_DIGITS = 16;
 const STORED_ID = new RegExp(`^\\d{${ID_DIGITS}}$`);
+const REBUILD = "Delete this run's checkpoints, and it rebuilds the output from its sources";
 const RULES: OptionRules<KvSinkOptions<never>> = {
   store: required(is.object("a KvClient", ["transaction"])),
   prefix: required(is.string),
@@ -74,25 +81,42 @@ const RULES: OptionRules<KvSinkOptions<never>> = {
  * Writes the records of each checkpoint to a store once the checkpoint is durable. The contents
  * never regress, and no record counts twice. The store records the last checkpoint written and
  * ignores older ones, so retries and late requests from a killed process are harmless. The run
- * fails if the store has a later checkpoint than any of its own, as after a restore.
+ * fails if the store is another one, lacks a checkpoint that the run has written, or has a later
+ * checkpoint than any of its own, as after a restore.
  *
  * @throws {KvError} `invalid-option`.
  */
 export function kvSink<T>(options: KvSinkOptions<T>): Sink<T> {
   const { store, prefix, keyOf, checkpoints } = validate.options("kvSink", options, RULES);
   return {
-    recover: async (_, transactions) => {
-      const latest = (await checkpoints.latest()) as { readonly id?: number } | undefined;
+    receiptOf: (transaction): Receipt => {
+      const { subtask = 0, checkpointId, storeId } = transaction as KvTransaction<T>;
+      return { subtask, writtenId: checkpointId, storeId };
+    },
+    recover: async ({ checkpointId, receipts = [] }, transactions) => {
+      const stored = (await checkpoints.latest()) as { readonly id?: number } | undefined;
+      // A run that resumes from a savepoint has no checkpoint yet.
+      const latest = stored ?? (checkpointId === undefined ? undefined : { id: checkpointId });
       const markers = await readProgress(store, prefix);
+      for (const receipt of [...receipts, ...transactions] as readonly Receipt[]) {
+        requireSameStore(options, receipt);
+        requireNotBehind(
+          prefix,
+          markerOf(prefix, receipt.subtask ?? 0, markers),
+          receipt.writtenId,
+        );
+      }
       if (latest !== undefined) requireNotAhead(prefix, markers, latest?.id ?? Infinity);
       if (markersIn(prefix, markers).length > 0) {
         if (latest === undefined) await deleteAll(store, prefix);
       } else if (transactions.length === 0) await claim(store, prefix);
       for (const each of transactions) await commit(options, each as KvTransaction<T>, Infinity);
     },
-    open: ({ subtask }) => {
+    open: async ({ subtask }) => {
       const rows = new Map<string, T>();
       let newestId = 0;
+      let writtenId = markerOf(prefix, subtask, await readProgress(store, prefix));
+      const { storeId } = store;
       return {
         write: (records) => {
           for (const record of records) rows.set(unreserved(keyOf(record)), record);
@@ -100,11 +124,21 @@ export function kvSink<T>(options: KvSinkOptions<T>): Sink<T> {
         prepare: (checkpointId): KvTransaction<T> | undefined => {
           newestId = checkpointId;
           if (rows.size === 0) return undefined;
-          const transaction = { checkpointId, subtask, rows: [...rows.values()] };
+          const transaction = {
+            checkpointId,
+            subtask,
+            rows: [...rows.values()],
+            writtenId,
+            storeId,
+          };
           rows.clear();
           return transaction;
         },
-        commit: (transaction) => commit(options, transaction as KvTransaction<T>, newestId),
+        commit: async (prepared) => {
+          const transaction = prepared as KvTransaction<T>;
+          await commit(options, { ...transaction, writtenId }, newestId);
+          writtenId = Math.max(writtenId, transaction.checkpointId);
+        },
       };
     },
   };
@@ -122,6 +156,7 @@ function unreserved(key: string): string {
 
 /** Writes the first marker, which shows later runs that the keys under the prefix are a sink's. */
 async function claim(store: KvSinkOptions<never>["store"], prefix: string): Promise<void> {
+  await requireNotNested(store, prefix);
   const keys = withPrefix(prefix);
   const outcome = await store.transaction({
     compares: [{ ...keys, target: "version", relation: "=", operand: 0 }],
@@ -141,6 +176,23 @@ async function claim(store: KvSinkOptions<never>["store"], prefix: string): Prom
   throw new KvError("invalid-option", message);
 }
 
+/** A rebuild of the outer sink would delete this one's output. */
+async function requireNotNested(
+  store: KvSinkOptions<never>["store"],
+  prefix: string,
+): Promise<void> {
+  const outers = Array.from({ length: prefix.length }, (_, length) => prefix.slice(0, length));
+  while (outers.length > 0) {
+    const reads = outers.splice(0, MAX_WRITES).map((outer) => range(outer + CHECKPOINT));
+    const marker = entriesIn(await read(store, reads)).find((kv) => STORED_ID.test(utf8(kv.value)));
+    if (!marker) continue;
+    const message =
+      `the prefix "${prefix}" is within "${utf8(marker.key).slice(0, -CHECKPOINT.length)}", which another sink ` +
+      `owns; give each sink a prefix of its own, or delete "${utf8(marker.key)}" if that sink is gone`;
+    throw new KvError("invalid-option", message);
+  }
+}
+
 /** Deletes the output of a lost run, and resets the marker in the same transaction. */
 async function deleteAll(store: KvSinkOptions<never>["store"], prefix: string): Promise<void> {
   const { key, rangeEnd } = withPrefix(prefix);
@@ -157,13 +209,19 @@ async function deleteAll(store: KvSinkOptions<never>["store"], prefix: string): 
 }
 
 /** Reads the progress markers of all subtasks. */
-async function readProgress(
+function readProgress(
   store: KvSinkOptions<never>["store"],
   prefix: string,
 ): Promise<readonly OperationResult[]> {
   const first = prefix + CHECKPOINT;
   // ":" follows "9".
-  const success = [range(first), range({ key: `${first}/0`, rangeEnd: `${first}/:` })];
+  return read(store, [range(first), range({ key: `${first}/0`, rangeEnd: `${first}/:` })]);
+}
+
+async function read(
+  store: KvSinkOptions<never>["store"],
+  success: readonly Range[],
+): Promise<readonly OperationResult[]> {
   const outcome = await store.transaction({ compares: [], success, failure: [] });
   if (outcome.kind === "committed") return outcome.result.results;
   throw new Error(`could not read the sink's progress: ${outcome.reason}`);
@@ -179,14 +237,45 @@ function markersIn(prefix: string, results: readonly OperationResult[]): KeyValu
   );
 }
 
+function markerKey(prefix: string, subtask: number): string {
+  return prefix + (subtask === 0 ? CHECKPOINT : `${CHECKPOINT}/${subtask}`);
+}
+
+/** Returns the last checkpoint that a subtask has written, or 0. */
+function markerOf(prefix: string, subtask: number, results: readonly OperationResult[]): number {
+  const marker = markersIn(prefix, results).find(
+    ({ key }) => utf8(key) === markerKey(prefix, subtask),
+  );
+  return marker ? Number(utf8(marker.value)) : 0;
+}
+
+function requireSameStore(
+  { store, prefix }: Pick<KvSinkOptions<never>, "store" | "prefix">,
+  { storeId }: Receipt,
+): void {
+  if (!storeId || !store.storeId || storeId === store.storeId) return;
+  const problem = `the store has the ID ${store.storeId}, but this run wrote "${prefix}" to the store ${storeId}`;
+  throw new KvError("position-lost", `${problem}. ${REBUILD}`, { isStoreReplaced: true });
+}
+
+/** A store that is behind has lost records, which the run would never write again. */
+function requireNotBehind(prefix: string, markerId: number, writtenId = 0): void {
+  if (markerId >= writtenId) return;
+  const message =
+    `the store has the output of checkpoint ${markerId} under "${prefix}", but this run has ` +
+    `written checkpoint ${writtenId}: the store was replaced or restored, or the keys were deleted. ${REBUILD}`;
+  throw new KvError("position-lost", message);
+}
+
 /** A store that is ahead would ignore the run's records until the run's checkpoint IDs caught up. */
 function requireNotAhead(prefix: string, markers: readonly OperationResult[], ownId: number): void {
   const ahead = markersIn(prefix, markers).find((kv) => Number(utf8(kv.value)) > ownId);
   if (!ahead) return;
-  throw new Error(
+  throw new KvError(
+    "position-lost",
     `the store has the output of checkpoint ${Number(utf8(ahead.value))} under "${prefix}", but ` +
       `this run is at checkpoint ${ownId}: one of them was restored, or another run uses the ` +
-      "prefix. Delete this run's checkpoints, and it rebuilds the output from its sources",
+      `prefix. ${REBUILD}`,
   );
 }
 
@@ -197,21 +286,30 @@ function requireNotAhead(prefix: string, markers: readonly OperationResult[], ow
  */
 async function commit<T>(
   options: KvSinkOptions<T>,
-  { checkpointId, subtask = 0, rows }: KvTransaction<T>,
+  { checkpointId, subtask = 0, rows, writtenId = 0 }: KvTransaction<T>,
   newestId: number,
 ): Promise<void> {
   const { store, prefix, keyOf, encode = JSON.stringify, outdated = () => [] } = options;
-  const checkpoint = prefix + (subtask === 0 ? CHECKPOINT : `${CHECKPOINT}/${subtask}`);
+  const checkpoint = markerKey(prefix, subtask);
   const write = async (writes: readonly (Put | Delete)[]): Promise<void> => {
+    const unlessBehind: Transaction = {
+      kind: "transaction",
+      compares: writtenId > 0 ? [value(checkpoint, ">", idKey(writtenId - 1))] : [],
+      success: writes,
+      failure: [],
+    };
     const outcome = await store.transaction({
       // The writes are the failure branch, because a compare of a missing marker is false. If the
       // marker has reached this checkpoint, it is only read, to check that it is not ahead.
       compares: [value(checkpoint, ">", idKey(checkpointId - 1))],
       success: [range(checkpoint)],
-      failure: writes,
+      failure: [range(checkpoint), unlessBehind],
     });
-    if (outcome.kind === "committed")
-      return requireNotAhead(prefix, outcome.result.results, newestId);
+    if (outcome.kind === "committed") {
+      const { results } = outcome.result;
+      requireNotBehind(prefix, markerOf(prefix, subtask, results), writtenId);
+      return requireNotAhead(prefix, results, newestId);
+    }
     if (!TOO_LARGE.has(outcome.reason) || writes.length === 1)
       throw new Error(
         `checkpoint ${checkpointId} was not confirmed by the store: ${outcome.reason}`,

@@ -2,12 +2,13 @@ import { systemClock } from "@quorate/runtime";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Batch, Source } from "@quorate/stream";
 import { utf8 } from "../byte-string.ts";
-import type { KvClient } from "../client/kv-client.ts";
+import type { ExtendedKvClient, KvClient } from "../client/kv-client.ts";
 import { scan } from "../client/scan.ts";
+import { isSameHistory } from "../client/store-tracker.ts";
 import type { ExtendedKvWatch } from "../client/watch/kv-watch.ts";
 import { KvError, validate } from "../kv-error.ts";
 import type { KeyValue } from "../operation-result.ts";
-import { withPrefix } from "../prefix.ts";
+import { type KeyRange, withPrefix } from "../prefix.ts";
 
 /** Selects the stores and the keys to read. */
 export interface KvSourceOptions<T> {
@@ -22,7 +23,14 @@ export interface KvSourceOptions<T> {
    * @default false
    */
   readonly allowOverwrites?: boolean;
-  /** Converts a key and its value into a record. Return undefined to skip the key. */
+  /**
+   * Accepts that keys are deleted, as when old events are cleaned up, instead of failing the run. A
+   * run that starts later, or resumes after a compaction, then does not see them.
+   *
+   * @default the value of `allowOverwrites`
+   */
+  readonly allowDeletes?: boolean;
+  /** Converts a key and its value into a record. Return undefined to skip a key, which may then change. */
   readonly decode: (kv: KeyValue) => T | undefined;
 }
 
@@ -30,71 +38,140 @@ const RULES: OptionRules<KvSourceOptions<unknown>> = {
   stores: required(is.object("an object of clients by name")),
   prefix: required(is.string),
   allowOverwrites: is.boolean,
+  allowDeletes: is.boolean,
   decode: required(is.function),
 };
+
+/** The checkpointed progress in one store. */
+interface Position {
+  readonly revision: number;
+  /** The store's ID and history, separated by a space. Earlier versions stored none. */
+  readonly identity: string | undefined;
+}
 
 /**
  * Reads the existing keys under a prefix, and then follows new ones. A store's position is the
  * revision up to which it was read. Because keys are written once, any position can be replayed
- * even after compaction; see `changesAfter`.
+ * even after compaction; see `changesAfter`. The run fails with `position-lost` if the store was
+ * replaced, restored or recovered since.
  *
  * @throws {KvError} `invalid-option`.
  */
 export function kvSource<T>(options: KvSourceOptions<T>): Source<T> {
-  const { stores, prefix, decode, allowOverwrites } = validate.options("kvSource", options, RULES);
+  const checked = validate.options("kvSource", options, RULES);
+  const { stores, prefix, decode, allowOverwrites, allowDeletes = allowOverwrites } = checked;
   for (const [name, kv] of Object.entries(stores)) {
     validate.argument(`stores.${name}`, kv, is.object("a KvClient", ["range", "watch"]));
   }
 
-  async function* split(
-    name: string,
-    kv: WatchedKv,
-    after: number,
-    signal: AbortSignal,
-    followsClock: boolean,
-  ): AsyncGenerator<Batch<T>> {
-    for await (const { kvs, revision, ...progress } of changesAfter(
-      kv,
-      prefix,
-      after,
-      signal,
-      followsClock,
+  function recordsOf(name: string, { kvs, deleted = [] }: Pick<Changes, "kvs" | "deleted">): T[] {
+    const gone = deleted.find((kv) => decode(kv) !== undefined);
+    if (gone) throw wasDeleted(name, gone);
+    const records: T[] = [];
+    for (const kv of kvs) {
+      const record = decode(kv);
+      if (record === undefined) continue;
+      if (kv.version > 1 && !allowOverwrites) throw wasOverwritten(name, kv);
+      records.push(record);
+    }
+    return records;
+  }
+
+  async function* split(name: string, start: Position, reading: Reading): AsyncGenerator<Batch<T>> {
+    let position = start;
+    for await (const { kvs, deleted, revision, ...progress } of changesAfter(
+      reading,
+      start.revision,
     )) {
-      if (!allowOverwrites) requireWrittenOnce(name, kvs);
-      const records = kvs.map(decode).filter((record) => record !== undefined);
-      yield { split: name, records, position: revision, ...progress };
+      const identity = requireSameHistory(name, position, reading.kv);
+      if (identity !== position.identity) {
+        yield {
+          split: name,
+          records: [],
+          position: position.revision,
+          storeId: identity,
+          hasMore: true,
+        };
+      }
+      position = { revision, identity };
+      yield {
+        split: name,
+        records: recordsOf(name, { kvs, deleted }),
+        position: revision,
+        ...progress,
+      };
     }
   }
   return {
     isEndless: true,
     open: async function* (context): AsyncGenerator<Batch<T>> {
-      const { subtask, subtasks, positions, signal, followsClock = false } = context;
+      const { subtask, subtasks, positions, storeIds, signal, followsClock = false } = context;
+      const reading = { prefix, signal, followsClock, noDeletes: allowDeletes ?? false };
       const splits = Object.entries(stores)
         .filter((_, at) => at % subtasks === subtask)
-        .map(([name, kv]) => ({ name, kv, after: (positions.get(name) as number) ?? 0 }));
-      for (const { name, after } of splits) yield { split: name, records: [], position: after };
-      yield* merged(
-        splits.map(({ name, kv, after }) => split(name, kv, after, signal, followsClock)),
-      );
+        .map(([name, kv]) => {
+          const revision = (positions.get(name) as number | undefined) ?? 0;
+          return { name, kv, start: { revision, identity: storeIds?.get(name) } };
+        });
+      for (const { name, start } of splits)
+        yield { split: name, records: [], position: start.revision };
+      yield* merged(splits.map(({ name, kv, start }) => split(name, start, { ...reading, kv })));
     },
   };
 }
 
-function requireWrittenOnce(store: string, kvs: readonly KeyValue[]): void {
-  const changed = kvs.find(({ version }) => version > 1);
-  if (!changed) return;
+/** Returns the store's identity, which a position without one adopts. */
+function requireSameHistory(
+  name: string,
+  position: Position,
+  { storeId = "", history }: WatchedKv,
+): string | undefined {
+  if (history === undefined) return position.identity;
+  const [readId, readHistory = history] = position.identity?.split(" ") ?? [];
+  // A new store is at revision 1, so nothing was read.
+  if (position.revision <= 1 || isSameHistory(readHistory, history)) return `${storeId} ${history}`;
+  const problem =
+    storeId === readId
+      ? `was restored or recovered: it has the history ${history}, but the run read ${readHistory}`
+      : `was replaced: it has the ID ${storeId}, but the run read the store ${readId}`;
   const message =
-    `the key "${utf8(changed.key)}" in store "${store}" was overwritten, so a replay would miss ` +
-    "its earlier values; write each event to a new key, or set allowOverwrites: true";
-  throw new KvError("invalid-option", message);
+    `the store "${name}" ${problem} up to revision ${position.revision}. Connect to the store that ` +
+    "the run read, or delete the run's checkpoints, and it reads this one from the start";
+  throw new KvError("position-lost", message, { isStoreReplaced: true });
 }
 
-/** The client methods that the source uses. */
-type WatchedKv = Pick<KvClient, "range" | "watch">;
+function wasOverwritten(store: string, { key }: KeyValue): KvError {
+  const message =
+    `the key "${utf8(key)}" in store "${store}" was overwritten, so a replay would miss ` +
+    "its earlier values; write each event to a new key, or set allowOverwrites: true";
+  return new KvError("invalid-option", message);
+}
+
+function wasDeleted(store: string, { key }: KeyValue): KvError {
+  const message =
+    `the key "${utf8(key)}" in store "${store}" was deleted, so a replay would miss ` +
+    "it; keep the keys, or set allowDeletes: true";
+  return new KvError("invalid-option", message);
+}
+
+/** The client members that the source uses. */
+type WatchedKv = Pick<KvClient, "range" | "watch"> &
+  Partial<Pick<ExtendedKvClient, "storeId" | "history">>;
+
+/** The keys to read from one store. */
+interface Reading {
+  readonly kv: WatchedKv;
+  readonly prefix: string;
+  readonly signal: AbortSignal;
+  readonly followsClock: boolean;
+  readonly noDeletes: boolean;
+}
 
 /** Written keys, in revision order. */
 interface Changes {
   readonly kvs: readonly KeyValue[];
+  /** The last versions of the keys that were deleted. */
+  readonly deleted?: readonly KeyValue[] | undefined;
   /** All keys up to and including this revision have been delivered. */
   readonly revision: number;
   /** False once the store has confirmed that the reader has caught up. */
@@ -121,20 +198,17 @@ const TIMEOUT_MS = 60_000;
  *
  * @throws {KvError} `unavailable`.
  */
-async function* changesAfter(
-  kv: WatchedKv,
-  prefix: string,
-  after: number,
-  signal: AbortSignal,
-  followsClock: boolean,
-): AsyncGenerator<Changes> {
+async function* changesAfter(reading: Reading, after: number): AsyncGenerator<Changes> {
+  const { kv, prefix, signal } = reading;
   let position = after;
   let hasHistory = position > 0;
   while (!signal.aborted) {
     yield { kvs: [], revision: position, hasMore: true };
     try {
+      // The reply tells the client the store's history, which the caller checks at each change.
+      await kv.range(probeOf(prefix), { countOnly: true, timeoutMs: TIMEOUT_MS, signal });
       const changes = hasHistory
-        ? watched(kv, prefix, position, signal, followsClock)
+        ? watched(reading, position)
         : backlog(kv, prefix, position, signal);
       for await (const change of changes) {
         position = change.revision;
@@ -149,25 +223,24 @@ async function* changesAfter(
   }
 }
 
-async function* watched(
-  kv: WatchedKv,
-  prefix: string,
-  after: number,
-  signal: AbortSignal,
-  followsClock: boolean,
-): AsyncGenerator<Changes> {
-  const options = { startRevision: after + 1, noDeletes: true, timeoutMs: Infinity, signal };
-  const watch = kv.watch(withPrefix(prefix), { ...options, progress: true });
+async function* watched(reading: Reading, after: number): AsyncGenerator<Changes> {
+  const { kv, prefix, signal, followsClock, noDeletes } = reading;
+  const options = { startRevision: after + 1, noDeletes, prevKv: !noDeletes, timeoutMs: Infinity };
+  const watch = kv.watch(withPrefix(prefix), { ...options, signal, progress: true });
   await watch.started;
   // The first progress mark follows the backlog. Without this request, it comes at the next interval.
   (watch as Partial<ExtendedKvWatch>).requestProgress?.();
   let hasMore = true;
   let head: Head | undefined;
   let kvs: KeyValue[] = [];
+  let deleted: KeyValue[] = [];
   for await (const { events, revision, isFragment } of watch) {
-    for (const event of events) kvs.push(event.kv);
+    for (const event of events) {
+      if (event.kind === "put") kvs.push(event.kv);
+      else if (event.prevKv) deleted.push(event.prevKv);
+    }
     if (isFragment) continue; // A position within a revision would skip its other keys.
-    const isMark = kvs.length === 0;
+    const isMark = events.length === 0 && kvs.length + deleted.length === 0;
     if (isMark && followsClock) {
       // A progress mark may have waited in a buffer, so its arrival does not prove that the reader
       // is caught up now. Read the store's revision, and report the time of that read once a mark
@@ -179,9 +252,15 @@ async function* watched(
     }
     if (isMark && !hasMore) continue;
     if (isMark) hasMore = false;
-    yield { kvs, revision, hasMore };
+    yield { kvs, deleted, revision, hasMore };
     kvs = [];
+    deleted = [];
   }
+}
+
+/** Any single key gives the revision, without a count of the whole prefix. */
+function probeOf(prefix: string): KeyRange {
+  return { key: `${prefix}\0`, rangeEnd: `${prefix}\0\0` };
 }
 
 /** Returns `undefined` during an outage, which the watch outlasts. */
@@ -192,9 +271,8 @@ async function headOf(
 ): Promise<Head | undefined> {
   const atMs = systemClock.wallTime();
   try {
-    // Any single key gives the revision, without a count of the whole prefix.
     const options = { consistency: "linearizable", countOnly: true, signal } as const;
-    const { revision } = await kv.range({ key: `${prefix}\0`, rangeEnd: `${prefix}\0\0` }, options);
+    const { revision } = await kv.range(probeOf(prefix), options);
     return { revision, atMs };
   } catch (error) {
     if (error instanceof KvError && ["unavailable", "overloaded"].includes(error.code))

@@ -35,8 +35,8 @@ describe("a store as a sink", () => {
       encode: ({ count }) => String(count),
     });
 
-  const writer = (subtask = 0): SinkWriter<Count> =>
-    sink().open({ id: "counts", subtask, subtasks: 2 }) as SinkWriter<Count>;
+  const writer = async (subtask = 0): Promise<SinkWriter<Count>> =>
+    sink().open({ id: "counts", subtask, subtasks: 2 });
 
   async function found(): Promise<Record<string, string>> {
     const entries: [string, string][] = [];
@@ -47,9 +47,13 @@ describe("a store as a sink", () => {
     return Object.fromEntries(entries);
   }
 
-  it.each(["checkpoint", "checkpoint/1"])("rejects a record with the reserved key %s", (of) => {
-    expect(() => writer().write([{ of, count: 1 }])).toThrow("where the sink stores its progress");
-  });
+  it.each(["checkpoint", "checkpoint/1"])(
+    "rejects a record with the reserved key %s",
+    async (of) => {
+      const own = await writer();
+      expect(() => own.write([{ of, count: 1 }])).toThrow("where the sink stores its progress");
+    },
+  );
 
   it.each([undefined, "a checkpoint"])(
     "refuses a prefix with keys that no sink wrote (%s)",
@@ -73,7 +77,7 @@ describe("a store as a sink", () => {
   });
 
   it("deletes the keys whose last record is a deletion", async () => {
-    const own = writer();
+    const own = await writer();
     const all = (count) => Array.from({ length: 250 }, (_, at) => ({ of: `${at}`, count }));
     void own.write(all(1));
     await own.commit(own.prepare(1));
@@ -85,7 +89,7 @@ describe("a store as a sink", () => {
   /** Commits one checkpoint of `rows` through the sink of `KvTables`. */
   async function commitRows(rows, windows = []) {
     const tables = new KvTables({ prefix: PREFIX, windows, retentionMs: 1 });
-    const own = tables.sink(kv, { latest: async () => latest }).open({ subtask: 0 });
+    const own = await tables.sink(kv, { latest: async () => latest }).open({ subtask: 0 });
     own.write(rows);
     await own.commit(own.prepare(1));
     return tables.checkpoint(kv);
@@ -122,13 +126,14 @@ describe("a store as a sink", () => {
     expect(await kv.get(`${PREFIX}checkpoint`)).toBeUndefined();
   });
 
-  it("rejects a key that is a promise", () => {
+  it("rejects a key that is a promise", async () => {
     const of = Promise.resolve("a");
-    expect(() => writer().write([{ of, count: 1 }])).toThrow("keyOf returned a promise");
+    const own = await writer();
+    expect(() => own.write([{ of, count: 1 }])).toThrow("keyOf returned a promise");
   });
 
   it("writes a checkpoint in several transactions, while a killed process repeats the one before", async () => {
-    const own = writer();
+    const own = await writer();
     const transactions = [1, 2].map((count) => {
       void own.write(Array.from({ length: 250 }, (_, at) => ({ of: `${at}`, count })));
       return own.prepare(count);
@@ -142,15 +147,15 @@ describe("a store as a sink", () => {
     const commits = fc.array(fc.nat(3), { minLength: 1, maxLength: 12 });
     await fc.assert(
       fc.property(commits, async (order) => {
-        const own = writer();
+        latest = undefined;
+        await sink().recover({ id: "counts" }, []);
+        latest = "a checkpoint";
+        const own = await writer();
         const transactions = [1, 2, 3, 4].map((id) => {
           void own.write([{ of: "a", count: id }]);
           return own.prepare(id);
         });
         let newest = 0;
-        latest = undefined;
-        await sink().recover({ id: "counts" }, []);
-        latest = "a checkpoint";
         for (const at of order) {
           await own.commit(transactions[at]);
           newest = Math.max(newest, at + 1);
@@ -162,7 +167,7 @@ describe("a store as a sink", () => {
   });
 
   it("has the records of all subtasks of a checkpoint", async () => {
-    const both = [writer(0), writer(1)];
+    const both = [await writer(0), await writer(1)];
     await both[0]!.write([{ of: "a", count: 1 }]);
     await both[1]!.write([{ of: "b", count: 2 }]);
     const prepared = both.map((each) => each.prepare(7));
@@ -173,7 +178,7 @@ describe("a store as a sink", () => {
   it.each([0, 1])(
     "fails if the store is ahead of subtask %i, at the start or later",
     async (subtask) => {
-      const [original, copy] = [writer(subtask), writer(subtask)];
+      const [original, copy] = [await writer(subtask), await writer(subtask)];
       await original.write([{ of: "a", count: 40 }]);
       await original.commit(original.prepare(9));
       const message = /checkpoint 9 under "counts\/", but this run is at checkpoint 8.*Delete/;
@@ -187,9 +192,42 @@ describe("a store as a sink", () => {
     },
   );
 
+  it("fails instead of continuing an output that was deleted while it ran", async () => {
+    const own = await writer();
+    await own.write([{ of: "a", count: 1 }]);
+    await own.commit(own.prepare(1));
+    const writers = [own, await writer()];
+    await kv.delete(withPrefix(PREFIX));
+    for (const each of writers) {
+      await each.write([{ of: "b", count: 1 }]);
+      await expect(each.commit(each.prepare(2))).rejects.toMatchObject({ code: "position-lost" });
+    }
+    expect(await found()).toEqual({});
+  });
+
+  it.each(["", "c", "counts", "counts/daily/", `counts/${"long".repeat(40)}`])(
+    "refuses to share keys with a sink of the prefix %j, whichever starts first",
+    async (prefix) => {
+      const other = kvSink({
+        store: kv,
+        prefix,
+        checkpoints: { latest: async () => {} },
+        keyOf: String,
+      });
+      for (const [first, second] of [
+        [sink(), other],
+        [other, sink()],
+      ]) {
+        await kv.delete(withPrefix("c"));
+        await first.recover({}, []);
+        await expect(second.recover({}, [])).rejects.toThrow("a prefix of its own");
+      }
+    },
+  );
+
   it("deletes the output of a lost run, and nothing else", async () => {
     await kv.put("other", "stays");
-    const own = writer();
+    const own = await writer();
     await own.write([{ of: "a", count: 1 }]);
     await own.commit(own.prepare(1));
     latest = undefined;

@@ -20,3 +20,30 @@ it.each([0, 2])(
     expect(await first({ allowOverwrites: true })).toEqual(["paid"]);
   },
 );
+
+it.each([
+  [{}, "orders/1", '"orders/1" in store "kv" was deleted'],
+  [{ allowOverwrites: true, allowDeletes: false }, "orders/1", "was deleted"],
+  [{ allowDeletes: true }, "orders/1", "rice"],
+  [{ allowOverwrites: true }, "orders/1", "rice"],
+  [{}, "orders/1/status", "rice"],
+])(
+  "a source with %j, after %s was deleted and a skipped key overwritten: %s",
+  async (options, deleted, outcome) => {
+    await using store = await startLocalKv();
+    const kv = await store.client();
+    await kv.put("orders/1", "soup");
+    for (const state of ["placed", "paid"]) await kv.put("orders/1/status", state);
+    await kv.delete(deleted);
+    await kv.put("orders/2", "rice");
+    const decode = ({ key, value }) => (utf8(key).endsWith("/status") ? undefined : utf8(value));
+    const source = kvSource({ stores: { kv }, prefix: "orders/", decode, ...options });
+    const { signal } = new AbortController();
+    const first = async () => {
+      const context = { subtask: 0, subtasks: 1, positions: new Map([["kv", 2]]), signal };
+      for await (const { records } of source.open(context))
+        if (records.length > 0) return records[0];
+    };
+    expect(await first().catch(({ message }) => message)).toContain(outcome);
+  },
+);
