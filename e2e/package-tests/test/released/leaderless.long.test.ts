@@ -1,4 +1,4 @@
-import { readFile } from "node:fs/promises";
+import { readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import {
   createLeaderlessClient,
@@ -90,15 +90,29 @@ describe.each(releases("compacted-leaderless"))("a log compacted by $release", (
   });
 });
 
+describe.each(releases("leaderless-ids"))("the cluster IDs of $release", (recording) => {
+  it("keep a node of another store from spreading its data", async () => {
+    const directory = await storedData(recording);
+    await rm(join(directory, "n3"), { recursive: true });
+    await rename(join(directory, "other"), join(directory, "n3"));
+    const { promise: failure, resolve: onFailure } = Promise.withResolvers();
+    await using store = await startNodes(directory, NODES, { onFailure });
+    expect(await failure).toMatchObject({ code: "wrong-directory" });
+    for (const client of [store.clients.n1, store.clients.n2]) {
+      expect(await contents(client, { cart: [] })).toEqual({ cart: ["soup"] });
+    }
+  });
+});
+
 /** Starts the named nodes, each with a client that uses only that node. */
-async function startNodes(directory: string, names: readonly string[]) {
+async function startNodes(directory: string, names: readonly string[], extra = {}) {
   const network = createMemoryNetwork();
   const running = [];
   const clients: Record<string, LeaderlessClient> = {};
   for (const name of names) {
     const transport = network.transport(name);
     await transport.start();
-    const options = { directory: join(directory, name), nodes: NODES, syncEveryMs: 50 };
+    const options = { directory: join(directory, name), nodes: NODES, syncEveryMs: 50, ...extra };
     running.push({ transport, node: await startLeaderlessNode(options, { transport }) });
     clients[name] = createLeaderlessClient({ nodes: [name], copies: 1 }, { transport });
   }
