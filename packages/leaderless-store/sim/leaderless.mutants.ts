@@ -92,9 +92,9 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a majority of empty nodes counts as a new store",
-      file: `${SOURCE}/core/recovery.ts`,
-      original: "peers.every((peer) => this.#synced.has(peer))",
-      planted: "[...this.#synced.values()].includes(true)",
+      file: `${SOURCE}/core/read-quorum.ts`,
+      original: "ready >= copies ||",
+      planted: "ready >= copies || responses.length - ready >= copies ||",
     },
     {
       bug: "a write needs only a majority of the client's list",

@@ -236,6 +236,8 @@ class NodesRun {
     this.#isolate(pick(this.#random, NODES));
     const { promise: failure, resolve: onFailure } = Promise.withResolvers<Error>();
     await store.start(node, { syncEveryMs: SYNC_EVERY_MS, onFailure });
+    this.#forbidden.add(other);
+    await store.run(store.clientAt(node, { timeoutMs: TIMEOUT_MS, nodes: [node] }).put("", other));
     for (const key of KEYS.slice(0, 3)) await this.#read(pick(this.#random, NODES), key);
     store.network.heal();
     await store.clock.advance(MAX_CONVERGENCE_SECONDS * 1_000);
