@@ -350,8 +350,8 @@ export class LeaderlessClient {
             reason: response.isTooLarge ? "too-large" : "full",
           });
         }
-        const required = copies ?? Math.max(request.copies, majorityOf(response.nodes ?? 1));
-        const isWritten = response.copies >= required;
+        const needed = copies ?? Math.max(request.copies, majorityOf(response.nodes ?? 1));
+        const isWritten = response.copies >= needed;
         return this.#counted({ kind: isWritten ? "written" : "unknown", copies: response.copies });
       } catch (error) {
         const code = error instanceof TransportError ? error.code : "";

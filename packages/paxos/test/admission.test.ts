@@ -231,8 +231,9 @@ describe.each(["synod", "register"])("the admission of a %s node", (kind) => {
     expect(await canWrite("c", 50)).toBe(true);
   });
 
-  if (kind === "register")
-    it("changeMembers rejects a node of another cluster with the same names", async () => {
+  it.runIf(kind === "register")(
+    "changeMembers rejects a node of another cluster with the same names",
+    async () => {
       const cluster = createCluster();
       const { start, stop, node, disks, clock } = cluster;
       const earlier = await replaceCluster(cluster);
@@ -243,7 +244,8 @@ describe.each(["synod", "register"])("the admission of a %s node", (kind) => {
       await expect(clock.until(node("a").changeMembers(NAMES))).rejects.toMatchObject({
         code: "wrong-directory",
       });
-    });
+    },
+  );
 
   /** A node without a vote keeps running beside another cluster. */
   async function forgetVote(storage) {
