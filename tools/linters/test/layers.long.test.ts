@@ -1,4 +1,4 @@
-import { join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { RuleTester } from "oxlint/plugins-dev";
 import { expect, it } from "vitest";
 import plugin from "../src/layers.ts";
@@ -25,30 +25,34 @@ const REFERENCES = [
   "import(PATH);",
   "type B = import(PATH).B;",
 ];
-const referencesTo = (path) => REFERENCES.map((code) => code.replace("PATH", JSON.stringify(path)));
+const referencesOf = (file, target) =>
+  REFERENCES.map((code) => code.replace("PATH", `"./${relative(dirname(file), target)}"`));
 
 it.each([
-  ["core/a.ts", "../error.ts"],
-  ["core/deep/a.ts", "../b.ts"],
-  ["left/a.ts", "../right/b.ts"],
-  ["right/a.ts", "../left/b.ts"],
-  ["core/io/a.ts", "../../left/b.ts"],
-  ["index.ts", "./core/io/a.ts"],
-  ["core/a.ts", "../../outside.ts"],
-  ["core/a.ts", "left"],
-])("%s may import %s, which is in its own layer, a lower one or outside", (file, path) => {
-  for (const code of referencesTo(path)) expect(check(file, code)).not.toThrow();
+  ["core/a.ts", "error.ts"],
+  ["core/deep/a.ts", "core/b.ts"],
+  ["left/a.ts", "right/b.ts"],
+  ["right/a.ts", "left/b.ts"],
+  ["core/io/a.ts", "left/b.ts"],
+  ["index.ts", "core/io/a.ts"],
+  ["core/a.ts", "../outside.ts"],
+])("%s may import %s, which is in its own layer, a lower one or outside", (file, target) => {
+  for (const code of referencesOf(file, target)) expect(check(file, code)).not.toThrow();
 });
 
 it.each([
-  ["core/a.ts", "../left/b.ts"],
-  ["core/a.ts", "./io/b.ts"],
-  ["error.ts", "./core/a.ts"],
-  ["left/a.ts", "../index.ts"],
-])("%s must not import %s, which is in a higher layer", (file, path) => {
-  for (const code of referencesTo(path)) {
+  ["core/a.ts", "left/b.ts"],
+  ["core/a.ts", "core/io/b.ts"],
+  ["error.ts", "core/a.ts"],
+  ["left/a.ts", "index.ts"],
+])("%s must not import %s, which is in a higher layer", (file, target) => {
+  for (const code of referencesOf(file, target)) {
     expect(check(file, code, /is in a higher layer/)).not.toThrow();
   }
+});
+
+it("a package's name is not a path", () => {
+  expect(check("error.ts", 'import "core";')).not.toThrow();
 });
 
 it("a new directory must be given a layer", () => {
