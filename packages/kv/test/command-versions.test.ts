@@ -86,6 +86,16 @@ describe("a store of 0.2.0", () => {
     expect(await settled(kv.put("other", "value"))).toMatchObject({ kind: "committed" });
   });
 
+  it("accepts writes once that node has stopped", async () => {
+    const { kv, clock, serve, settled, explain } = await cluster(2);
+    expect(await settled(kv.put("other", "value"))).toEqual(UNSUPPORTED);
+
+    serve("c", 0);
+    await clock.advance(3_000);
+    expect(explain()).toEqual([]);
+    expect(await settled(kv.put("other", "value"))).toMatchObject({ kind: "committed" });
+  });
+
   it("records its settings without a write once every node is upgraded, and takes snapshots", async () => {
     const { kv, clock, logs, serve, settled } = await cluster(2);
     const recorded = () => [...logs.values()].map(({ machine }) => machine.hasRecordedSettings);

@@ -50,6 +50,8 @@ export class VersionGate {
   readonly #subscriptions: (() => void)[];
   /** The last version that each member was found to know. */
   readonly #found = new Map<string, number>();
+  /** The members that did not respond to their last request. */
+  readonly #unreachable = new Set<string>();
   readonly #asking = new Map<string, Promise<void>>();
   /** Calls of `refresh` that follow a leader change and have not finished. */
   #pendingChecks = 0;
@@ -84,9 +86,10 @@ export class VersionGate {
     return Math.max(agreed, Math.min(versions.known, limit, ...ofPeers));
   }
 
-  /** The members that have reported a version below `version`. */
+  /** The members that have reported a version below `version`, and still respond. */
   membersBelow(version: number): string[] {
-    return this.#peers().filter((peer) => (this.#found.get(peer) ?? version) < version);
+    const running = this.#peers().filter((peer) => !this.#unreachable.has(peer));
+    return running.filter((peer) => (this.#found.get(peer) ?? version) < version);
   }
 
   /** Returns why `command` must not be proposed now, or undefined if it may be. */
@@ -166,7 +169,9 @@ export class VersionGate {
     if (asking) return asking;
     const found = this.#findVersion(peer).then((version) => {
       this.#asking.delete(peer);
-      if (version) this.#found.set(peer, version);
+      if (!version) return void this.#unreachable.add(peer);
+      this.#found.set(peer, version);
+      this.#unreachable.delete(peer);
     });
     asking = pause(this.#parts.clock, RESPONSE_WAIT_MS, [], found);
     this.#asking.set(peer, asking);
