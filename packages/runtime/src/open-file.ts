@@ -3,6 +3,9 @@ import type { File, FileSystem, OpenOptions } from "./file-system.ts";
 /**
  * Opens a file for `await using`, which closes it at the end of the block. `File` itself has no
  * `Symbol.asyncDispose`, so that users' file systems need not implement it.
+ *
+ * The disposal ignores a failure to close, which loses nothing that was read or synced. Otherwise,
+ * a `SuppressedError` without a `code` would replace the error of the block.
  */
 export async function openFile(
   fileSystem: Pick<FileSystem, "open">,
@@ -18,7 +21,7 @@ export async function openFile(
     truncate: (size) => file.truncate(size),
     size: () => file.size(),
     close: () => file.close(),
-    [Symbol.asyncDispose]: () => file.close(),
+    [Symbol.asyncDispose]: () => file.close().catch(() => {}),
   };
 }
 

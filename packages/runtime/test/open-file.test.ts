@@ -39,6 +39,14 @@ describe("openFile", () => {
     expect(await readFile(disk, "/a")).toEqual(Uint8Array.of(1, 9, 3));
   });
 
+  it("retains the error of a read if closing fails too", async () => {
+    const disk = await diskWith(Uint8Array.of(1));
+    const error = failAt(disk, "read");
+    const file = await disk.open("/a");
+    vi.spyOn(file, "close").mockRejectedValue(new Error("cannot close"));
+    await expect(readFile({ open: async () => file }, "/a")).rejects.toBe(error);
+  });
+
   it("does not modify the file of a user's file system", async () => {
     const disk = await diskWith(Uint8Array.of(1));
     const frozen = { open: async (path: string) => Object.freeze(await disk.open(path)) };
