@@ -163,6 +163,12 @@ describe("the cluster commands", () => {
     expect(errors).toContain(message);
   });
 
+  it("do not start to follow backups at an address without a gateway", async () => {
+    respond = () => ({ hello: "world" });
+    await run("backup", "create", join(tmpdir(), "unused"), "--follow", "--port", String(port()));
+    expect(errors).toContain(`no cluster gateway at http://127.0.0.1:${port()}/backup`);
+  });
+
   it("try the next gateway of a cluster file if one is unreachable or broken, and send QUORATE_TOKEN", async () => {
     const directory = await mkdtemp(join(tmpdir(), "quorate-commands-"));
     const file = join(directory, "cluster.toml");

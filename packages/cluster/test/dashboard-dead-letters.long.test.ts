@@ -2,12 +2,13 @@ import { CHROMIUM, launch } from "@quorate/test-kit/browser";
 import { expect, it, onTestFinished } from "vitest";
 import { dashboardFiles } from "../src/dashboard.ts";
 import { guard } from "../src/gateway/administration/guard.ts";
+import { needs } from "../src/gateway/administration/route-roles.ts";
 import { partsOf } from "../src/gateway/part-status.ts";
 import { Access, generateToken } from "../src/nodes/machines/access.ts";
 import { gatewayWithQueue } from "./dead-jobs.ts";
 
 const MARKUP = "<img src=x onerror=alert(1)><b>bold</b>";
-const PUBLIC = { config: { audience: "public" } };
+const PUBLIC = needs("none");
 const STATE = {
   time: "2030-01-01T12:00:00.000Z",
   health: { level: "good", headline: "All is well", explanation: "" },

@@ -69,6 +69,8 @@ export async function create(
   }
   const kind = full ? "full" : differential ? "differential" : "incremental";
   const cluster = new GatewayCluster(gateway, format);
+  // A follower waits through later outages, but a wrong address must fail at its start.
+  if (follow) await cluster.layout();
   const place = await openPlace(location, keys);
   if (follow) return untilStopped((signal) => followCluster(cluster, place, plaintext, signal));
   const progress = await Progress.on(process.stderr);
