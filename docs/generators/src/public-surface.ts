@@ -1,7 +1,14 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { API, type Checker, type Project, type Symbol, SymbolFlags } from "typescript/sync";
+import {
+  API,
+  type Checker,
+  type Project,
+  SignatureKind,
+  type Symbol,
+  SymbolFlags,
+} from "typescript/sync";
 import {
   documentedEntryPoints,
   isInternal,
@@ -46,6 +53,38 @@ export function hiddenExports(root: string, project: Project): readonly string[]
           .filter((one) => !documented.has(source) || isHidden(one, project.checker))
           .map(({ name }) => `${importPath} ${name}`),
       );
+  });
+}
+
+/** The exported functions and classes that create a pipeline's source or sink, found by their types. */
+export function connectorExports(
+  all: readonly DocumentedExport[],
+  { checker }: Project,
+): readonly { readonly kind: "source" | "sink"; readonly name: string }[] {
+  const typeOf = (name: string) => {
+    const { symbol } = all.find(
+      (one) => one.importPath === "@quorate/stream" && one.name === name,
+    )!;
+    return checker.getDeclaredTypeOfSymbol(symbol);
+  };
+  const contexts = { source: typeOf("SourceContext"), sink: typeOf("SinkContext") };
+  const signaturesOf = (symbol: Symbol | undefined) => {
+    const type = symbol && checker.getTypeOfSymbol(symbol);
+    const kinds = [SignatureKind.Call, SignatureKind.Construct];
+    return kinds.flatMap((kind) => (type ? checker.getSignaturesOfType(type, kind) : []));
+  };
+  return all.flatMap(({ name, symbol }) => {
+    if ((symbol.flags & SymbolFlags.Value) === 0) return [];
+    // A connector is an object whose `open` takes the context of a source or a sink.
+    const parameters = signaturesOf(symbol)
+      .flatMap((signature) => checker.getReturnTypeOfSignature(signature) ?? [])
+      .map((created) => checker.getAwaitedType(created) ?? created)
+      .flatMap((created) => signaturesOf(checker.getPropertyOfType(created, "open")))
+      .flatMap((open) => open.getParameters().slice(0, 1))
+      .map((parameter) => checker.getTypeOfSymbol(parameter));
+    return (["source", "sink"] as const)
+      .filter((kind) => parameters.some((type) => type?.id === contexts[kind].id))
+      .map((kind) => ({ kind, name }));
   });
 }
 

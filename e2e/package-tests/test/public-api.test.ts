@@ -1,16 +1,21 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { globSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { ROOT } from "@quorate/packaging/workspace";
 import { expect, it } from "vitest";
 import { withScopedNames } from "../src/code-blocks.ts";
 import { documents } from "@quorate/documents";
 import { withOptionTables } from "@quorate/documents/option-tables";
-import { documentedExports, hiddenExports, withProject } from "@quorate/documents/public-surface";
+import {
+  connectorExports,
+  documentedExports,
+  hiddenExports,
+  withProject,
+} from "@quorate/documents/public-surface";
 
 const texts = new Map(documents().map((path) => [path, readFileSync(path, "utf8")]));
 
 // Loading the packages takes seconds, so all tests that need the compiler share one load.
-const { documented, hiddenNames, regenerated } = withProject(ROOT, (project) => {
+const { documented, connectors, hiddenNames, regenerated } = withProject(ROOT, (project) => {
   const all = documentedExports(ROOT, project);
   const { checker } = project;
   return {
@@ -19,6 +24,7 @@ const { documented, hiddenNames, regenerated } = withProject(ROOT, (project) => 
       line: `${importPath} ${name}`,
       declaration: `${symbol.declarations[0].path} ${name}`.toLowerCase(),
     })),
+    connectors: connectorExports(all, project),
     hiddenNames: hiddenExports(ROOT, project),
     regenerated: [...texts].map(([path, text]) => [path, withOptionTables(text, all, checker)]),
   };
@@ -35,6 +41,32 @@ it.each([...new Set(documented.map(({ directory }) => directory))])(
 
 it("no `@internal` or `@deprecated` name is exported outside `/internal`", () => {
   expect(hiddenNames).toEqual([]);
+});
+
+/** The connectors to which the shared cases of lost data do not apply, with the reason. */
+const WITHOUT_CASES = {
+  fromArray: "the program supplies its records, so it has no store",
+  iterableSource: "it cannot resume",
+  linesSource: "it cannot resume",
+  sseSource: "the server defines its event IDs, and decides where to resume",
+  webSocketSource: "the program defines its positions, and the server decides where to resume",
+  MemorySink: "its records do not outlive the process",
+  linesSink: "at least once",
+  webSink: "at least once",
+  writableSink: "at least once",
+  sseSink: "its output does not outlive the process",
+  webSocketSink: "its output does not outlive the process",
+};
+
+it("every source and sink passes the shared cases of lost data, or has a reason not to", () => {
+  const tests = globSync("packages/*/test/**/*.test.ts", { cwd: ROOT })
+    .map((path) => readFileSync(join(ROOT, path), "utf8"))
+    .filter((text) => text.includes("@quorate/test-kit/connector-cases"))
+    .join("");
+  const without = connectors
+    .filter(({ kind, name }) => !new RegExp(`\\b${kind}Cases\\(\\s*"${name}"`).test(tests))
+    .map(({ name }) => name);
+  expect(without.toSorted()).toEqual(Object.keys(WITHOUT_CASES).toSorted());
 });
 
 it("the tables of options match the doc comments; `pnpm docs:options` regenerates them", () => {
