@@ -21,7 +21,7 @@ describe.each(releases("receipts"))("topic IDs, markers and receipts of $release
       queue,
       copy: (pool?: pg.Pool): Promise<void> => copyWords(root, address, pool),
       startApplication: () => startApplication(address),
-      async recreate(topic: string): Promise<void> {
+      recreate: async (topic: string): Promise<void> => {
         await queue.deleteTopic(topic);
         await queue.createTopic(topic, { partitions: 1 });
       },

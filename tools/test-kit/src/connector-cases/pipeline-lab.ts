@@ -5,7 +5,7 @@ import { onTestFinished } from "vitest";
 
 interface Flow {
   named(id: string): Flow;
-  map(change: (record: string) => unknown): Flow;
+  map(change: (record: unknown) => unknown): Flow;
   to(sink: unknown, id: string): unknown;
 }
 

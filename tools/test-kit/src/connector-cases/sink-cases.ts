@@ -56,12 +56,6 @@ class Copying {
     return this.lab.start(pipeline, { ...options, checkpoints });
   }
 
-  /** Expects a run to succeed, and the store then to have each record of its input once. */
-  async expectCopy(count: number, options?: { from: unknown }): Promise<void> {
-    expect(await this.start(count, options).refusal).toBeUndefined();
-    expect(await this.output()).toEqual(RECORDS.slice(0, count));
-  }
-
   async output(): Promise<readonly string[]> {
     return (await this.store.output()).toSorted();
   }
@@ -71,6 +65,16 @@ class Copying {
     if (loss === "checkpoints restored") return this.lab.backUpCheckpoints();
     return prepareLoss(this.store, loss);
   }
+}
+
+/** Expects a run to succeed, and the store then to have each record of its input once. */
+async function expectCopy(
+  copying: Copying,
+  count: number,
+  options?: { from: unknown },
+): Promise<void> {
+  expect(await copying.start(count, options).refusal).toBeUndefined();
+  expect(await copying.output()).toEqual(RECORDS.slice(0, count));
 }
 
 /**
@@ -92,10 +96,10 @@ export function sinkCases(name: string, stream: StreamModule, adapter: SinkAdapt
         `${loss}, after %i runs without records: writes each record once, or ends the run`,
         async (idleRuns) => {
           const copying = await create();
-          await copying.expectCopy(2);
+          await expectCopy(copying, 2);
           const lose = await copying.prepareLoss(loss);
-          await copying.expectCopy(4);
-          for (let run = 0; run <= idleRuns; run++) await copying.expectCopy(6);
+          await expectCopy(copying, 4);
+          for (let run = 0; run <= idleRuns; run++) await expectCopy(copying, 6);
           await lose();
 
           const before = await copying.output();
@@ -107,7 +111,7 @@ export function sinkCases(name: string, stream: StreamModule, adapter: SinkAdapt
             await copying.store.startOver(refusal);
             await copying.lab.loseCheckpoints();
           } else expect(await copying.output()).toEqual(RECORDS);
-          await copying.expectCopy(8);
+          await expectCopy(copying, 8);
         },
       );
     }
@@ -121,14 +125,14 @@ function rightProgramCases(
 ): void {
   it("resumes after runs with and without records", async () => {
     const copying = await create();
-    for (const count of [0, 2, 2, 2, 4, 6]) await copying.expectCopy(count);
+    for (const count of [0, 2, 2, 2, 4, 6]) await expectCopy(copying, count);
   });
 
   it("starts again without checkpoints if it has committed nothing", async () => {
     const copying = await create();
-    await copying.expectCopy(0);
+    await expectCopy(copying, 0);
     await copying.lab.loseCheckpoints();
-    await copying.expectCopy(2);
+    await expectCopy(copying, 2);
   });
 
   it("starts again after a crash before its first checkpoint was stored", async () => {
@@ -136,7 +140,7 @@ function rightProgramCases(
     const checkpoints = copying.lab.checkpoints() as object;
     Object.assign(checkpoints, { save: () => Promise.reject(new Error("the disk is full")) });
     await expect(copying.start(2, { checkpoints }).refusal).rejects.toThrow("the disk is full");
-    await copying.expectCopy(2);
+    await expectCopy(copying, 2);
   });
 
   it("can be run repeatedly without stored checkpoints", async () => {
@@ -151,23 +155,23 @@ function rightProgramCases(
     "resumes from the savepoint of its last run, in %s checkpoint directory",
     async (directory) => {
       const copying = await create();
-      await copying.expectCopy(2);
+      await expectCopy(copying, 2);
       const run = copying.start(4);
       await run.done;
       await run.stop(copying.lab.savepoint());
       if (directory === "another") copying.lab.changeDirectory();
       else await copying.lab.loseCheckpoints();
       for (const count of [6, 8])
-        await copying.expectCopy(count, { from: copying.lab.savepoint() });
+        await expectCopy(copying, count, { from: copying.lab.savepoint() });
     },
   );
 
   it("resumes from checkpoints that were moved to another directory", async () => {
     const copying = await create();
-    for (const count of [2, 4]) await copying.expectCopy(count);
+    for (const count of [2, 4]) await expectCopy(copying, count);
     const putBack = await copying.lab.backUpCheckpoints();
     copying.lab.changeDirectory();
     await putBack();
-    for (const count of [4, 6, 8]) await copying.expectCopy(count);
+    for (const count of [4, 6, 8]) await expectCopy(copying, count);
   });
 }

@@ -2,7 +2,7 @@ import type { ClientBase } from "pg";
 import { StreamError } from "../../base/stream-error.ts";
 import { v8Codec } from "../../checkpoint/v8-codec.ts";
 import { outputAhead } from "../shared/failures.ts";
-import { quoteText } from "./changes/session.ts";
+import { quoteText } from "./quote-text.ts";
 import { DURABLE_COMMIT, type Write, writeNamed } from "./transactions.ts";
 
 /** The records to write when a checkpoint is committed. Stored in that checkpoint. */

@@ -1,4 +1,5 @@
-import { quoteName, quoteText, type Session } from "../../connectors/postgres/changes/session.ts";
+import { quoteText } from "../../connectors/postgres/quote-text.ts";
+import { quoteName, type Session } from "../../connectors/postgres/changes/session.ts";
 import { otherSpelling, type Table } from "../../connectors/postgres/changes/tables.ts";
 import type { Output } from "../definition/views-options.ts";
 import { setupError } from "./setup-error.ts";

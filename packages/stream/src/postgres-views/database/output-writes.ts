@@ -2,7 +2,8 @@
 // and the server converts each to its column's type. A parameter would not do: the server has no
 // timeout for a client that stops while sending one, which would keep the status row locked.
 import { StreamError } from "../../base/stream-error.ts";
-import { quoteName, quoteText, type Session } from "../../connectors/postgres/changes/session.ts";
+import { quoteText } from "../../connectors/postgres/quote-text.ts";
+import { quoteName, type Session } from "../../connectors/postgres/changes/session.ts";
 import type { Bag } from "../core/bag.ts";
 import {
   comparable,

@@ -1,5 +1,6 @@
 import { PUBLISHED_PARENT } from "../../connectors/postgres/changes/publication.ts";
-import { quoteText, type Session } from "../../connectors/postgres/changes/session.ts";
+import { quoteText } from "../../connectors/postgres/quote-text.ts";
+import type { Session } from "../../connectors/postgres/changes/session.ts";
 import type { ViewsSettings } from "../definition/views-options.ts";
 
 interface Fact {

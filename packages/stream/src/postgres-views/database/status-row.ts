@@ -2,9 +2,9 @@ import type { Clock } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
 import { StreamError } from "../../base/stream-error.ts";
 import { formatLsn, parseLsn } from "../../connectors/postgres/changes/position.ts";
+import { quoteText } from "../../connectors/postgres/quote-text.ts";
 import {
   INSUFFICIENT_PRIVILEGE,
-  quoteText,
   type Session,
   sqlStateOf,
 } from "../../connectors/postgres/changes/session.ts";

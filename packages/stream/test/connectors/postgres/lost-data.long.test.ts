@@ -1,7 +1,7 @@
 import { startPostgres, type StartedServer } from "@quorate/servers";
 import { sinkCases, sourceCases } from "@quorate/test-kit/connector-cases";
 import pg from "pg";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import * as stream from "../../../src/index.ts";
 import {
   dropPostgresSlot,
@@ -74,7 +74,8 @@ class Database {
     await this.pool.end();
     const admin = poolOf("postgres");
     const sessions = "SELECT FROM pg_stat_activity WHERE datname = $1";
-    await expect.poll(async () => (await admin.query(sessions, [this.name])).rowCount).toBe(0);
+    const isUnused = async () => (await admin.query(sessions, [this.name])).rowCount === 0;
+    await vi.waitUntil(isUnused, { timeout: 60_000 });
     for (const statement of statements) await admin.query(statement);
     await admin.end();
     this.pool = poolOf(this.name);

@@ -22,12 +22,12 @@ import {
   type PublishedTable,
 } from "./publication.ts";
 import type { DeclaredColumns, ValueParser } from "./row-parser.ts";
+import { quoteText } from "../quote-text.ts";
 import {
   INSUFFICIENT_PRIVILEGE,
   LOCK_NOT_AVAILABLE,
   noResponse,
   quoteName,
-  quoteText,
   Session,
   sqlStateOf,
 } from "./session.ts";

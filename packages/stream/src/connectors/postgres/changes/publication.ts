@@ -1,12 +1,7 @@
 import { reasonOf } from "../../shared/failures.ts";
 import { type ChangesPosition, positionLost, type TrackedTable } from "./position.ts";
-import {
-  INSUFFICIENT_PRIVILEGE,
-  quoteName,
-  quoteText,
-  type Session,
-  sqlStateOf,
-} from "./session.ts";
+import { quoteText } from "../quote-text.ts";
+import { INSUFFICIENT_PRIVILEGE, quoteName, type Session, sqlStateOf } from "./session.ts";
 import { setupError, type Table } from "./tables.ts";
 
 /** The comment that marks a publication as safe to drop with the slot of the same name. */

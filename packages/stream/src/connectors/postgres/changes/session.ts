@@ -23,11 +23,6 @@ export function quoteName(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }
 
-/** Replication connections accept no query parameters. */
-export function quoteText(text: string): string {
-  return `E'${text.replaceAll(/['\\]/g, "$&$&")}'`;
-}
-
 export const INSUFFICIENT_PRIVILEGE = "42501";
 export const LOCK_NOT_AVAILABLE = "55P03";
 

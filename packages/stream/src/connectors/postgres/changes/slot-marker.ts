@@ -2,7 +2,8 @@
 // as after an interrupted snapshot. So a slot has a marker until its first checkpoint: an unused
 // physical slot, which survives a crash, retains no WAL and needs no further privilege.
 import { createHash } from "node:crypto";
-import { quoteText, type Session } from "./session.ts";
+import { quoteText } from "../quote-text.ts";
+import type { Session } from "./session.ts";
 import { lockKeyOf, readSlot } from "./slot.ts";
 import { setupError } from "./tables.ts";
 

@@ -1,6 +1,7 @@
 import { StreamError } from "../../../base/stream-error.ts";
 import { type ChangesPosition, parseLsn, positionLost } from "./position.ts";
-import { quoteText, type Session, sqlStateOf } from "./session.ts";
+import { quoteText } from "../quote-text.ts";
+import { type Session, sqlStateOf } from "./session.ts";
 
 const QUERY_CANCELED = "57014";
 

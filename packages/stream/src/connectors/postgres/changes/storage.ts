@@ -1,7 +1,8 @@
 // Finds commands that change rows without a replication message, by their traces in the catalog.
 import { emitWarning } from "@quorate/runtime/internal";
 import type { OnMissed, TableStorage, TrackedTable } from "./position.ts";
-import { quoteText, type Session } from "./session.ts";
+import { quoteText } from "../quote-text.ts";
+import type { Session } from "./session.ts";
 
 /** Avoids `pg_partition_tree`, whose locks would wait for `VACUUM FULL`. */
 export function readStorage(

@@ -1,7 +1,8 @@
 // Checks that the server, the user and the tables are fit for logical replication.
 import { emitWarning } from "@quorate/runtime/internal";
 import { StreamError } from "../../../base/stream-error.ts";
-import { INSUFFICIENT_PRIVILEGE, quoteText, type Session, sqlStateOf } from "./session.ts";
+import { quoteText } from "../quote-text.ts";
+import { INSUFFICIENT_PRIVILEGE, type Session, sqlStateOf } from "./session.ts";
 
 export interface Table {
   /** The name in the `tables` option. */
