@@ -115,13 +115,15 @@ describe("`backup create` and `backup restore`", () => {
     expect((await copy.coordination.get("kept"))?.createRevision).toBeGreaterThan(9_000);
   });
 
-  it("make a full backup after a compaction, and of another cluster", async () => {
+  it("make a full backup after a compaction, and of a restored cluster, but none of another", async () => {
     await using cluster = await BackedUpCluster.start();
     await change(cluster, "one");
     await create(cluster);
     await Promise.all(Array.from({ length: 250 }, (_, at) => cluster.stock.put("soup", `${at}`)));
     expect(await create(cluster)).toMatch(/^stock: everything to .*: the store has compacted/);
     await using other = await BackedUpCluster.start();
+    expect(await create(other, "--full")).toMatch(/has the backups of another cluster/);
+    await restore(other);
     await change(other, "two");
     expect(await create(other)).toMatch(/\nlist: everything/);
     await using copy = await BackedUpCluster.start();
@@ -278,7 +280,7 @@ describe("`backup create` and `backup restore`", () => {
     await change(cluster, "a secret");
     await create(cluster, "--keys", keys);
     await change(cluster, "a secret too");
-    expect(await create(cluster)).toMatch(/are encrypted: pass the directory of their keys/);
+    expect(await create(cluster)).toMatch(/are encrypted: pass the directory .* another place/);
     const otherKeys = join(directory, "other-keys");
     await createKey(otherKeys);
     expect(await create(cluster, "--keys", otherKeys)).toMatch(/cannot be continued with these/);

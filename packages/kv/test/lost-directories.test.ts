@@ -8,6 +8,7 @@ import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
 import * as fc from "fast-check";
+import assert from "node:assert/strict";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { Archive } from "../src/archive/index.ts";
 import { connectKv, type ExtendedKvClient, type KvNode, startKvNode } from "../src/index.ts";
@@ -60,9 +61,9 @@ class Deployment {
   write(isBackedUp: boolean, hasNewHistory = false): Promise<void> {
     return this.#withClient(async (kv) => {
       const { revision } = (await kv.put("token", "")).result;
-      expect(revision).toBeGreaterThan(this.#highest);
-      expect(kv.storeId).toBe((this.#storeId ??= kv.storeId));
-      expect(kv.history !== (this.#history ?? kv.history)).toBe(hasNewHistory);
+      assert(revision > this.#highest, `revision ${revision} follows ${this.#highest}`);
+      assert.equal(kv.storeId, (this.#storeId ??= kv.storeId));
+      assert.equal(kv.history !== (this.#history ?? kv.history), hasNewHistory);
       [this.#highest, this.#history] = [revision, kv.history];
       if (isBackedUp) await this.#archive.create(kv);
     });
@@ -79,11 +80,16 @@ class Deployment {
     await this.#withClient(async (kv) => {
       await kv.put("token", "");
       await kv.advanceRevision(this.#highest + 10);
-      await expect(this.#archive.create(kv)).rejects.toThrow("would displace it");
+      await assert.rejects(this.#archive.create(kv), /would displace it/);
     });
     await this.stop(...PEERS);
     this.#disks = real;
     await this.start(...PEERS);
+  }
+
+  /** Returns the IDs in the archive, and the store's. */
+  async storeIds(): Promise<ReadonlySet<string | undefined>> {
+    return new Set([this.#storeId, ...(await this.#archive.parts()).map(({ storeId }) => storeId)]);
   }
 
   async #wipe(...addresses: string[]): Promise<void> {
@@ -98,7 +104,7 @@ class Deployment {
     const real = new Map(this.#disks);
     this.#disks.set(one, real.get(other)!).set(other, real.get(one)!);
     for (const address of [one, other]) {
-      await expect(this.start(address)).rejects.toMatchObject({ code: "wrong-directory" });
+      await assert.rejects(this.start(address), { code: "wrong-directory" });
     }
     this.#disks = real;
     await this.start(one, other);
@@ -169,6 +175,7 @@ it("a store keeps its ID, repeats no revision, and is never displaced in its arc
           await deployment.inject(fault, at);
           await deployment.write(isBackedUp, fault === "restore" || fault === "recover");
         }
+        expect((await deployment.storeIds()).size).toBe(1);
       } finally {
         await deployment.stop(...PEERS);
       }

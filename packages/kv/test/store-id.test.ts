@@ -117,9 +117,9 @@ describe("a store", () => {
 
     await recoverRaft({ directory: join(directory, "0"), nodeId: peers[0]! });
     const revisions = [];
-    for (let run = 0; run < 2; run++) {
-      await using _survivor = await start(0);
-      await using client = await connectKv({ nodes: [peers[0]!], timeoutMs: 60_000 });
+    for (let starts = 0; starts < 2; starts++) {
+      await using survivor = await start(0);
+      await using client = await connectKv({ nodes: [survivor.address], timeoutMs: 60_000 });
       revisions.push((await client.put("order", "rice")).result.revision);
       expect([client.storeId, client.history === history]).toEqual([storeId, false]);
     }
@@ -157,7 +157,7 @@ describe("a store", () => {
   });
 });
 
-it("the next revision is higher and leaves room for writes, whatever the clock shows", () => {
+it("the next revision is higher and leaves room for writes, whatever the clock shows", async () => {
   const property = fc.property(
     fc.integer({ min: 0, max: 2 ** 47 }),
     fc.double({ min: -9e15, max: 9e15, noNaN: true }),
@@ -170,5 +170,5 @@ it("the next revision is higher and leaves room for writes, whatever the clock s
       ]);
     },
   );
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });

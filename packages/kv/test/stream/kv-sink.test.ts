@@ -90,7 +90,7 @@ describe("a store as a sink", () => {
   async function commitRows(rows, windows = []) {
     const tables = new KvTables({ prefix: PREFIX, windows, retentionMs: 1 });
     const own = await tables.sink(kv, { latest: async () => latest }).open({ subtask: 0 });
-    own.write(rows);
+    await own.write(rows);
     await own.commit(own.prepare(1));
     return tables.checkpoint(kv);
   }
