@@ -179,9 +179,8 @@ export function filesSource<T>(
   const source: Source<T> & ReadsFiles = {
     isEndless: settings.follow,
     open(context) {
-      // Only one reader can know that no older file is about to be read elsewhere.
-      const hasOneReader = settings.follow && context.watermarkBefore !== undefined;
-      if (!hasOneReader) return new FilesReader(settings, context, disk, clock);
+      // Only one reader can know where a file went, and that no older one is about to be read.
+      if (!settings.follow) return new FilesReader(settings, context, disk, clock);
       if (context.subtask > 0) return [];
       return new FilesReader(settings, { ...context, subtasks: 1 }, disk, clock);
     },

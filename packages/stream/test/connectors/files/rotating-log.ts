@@ -1,0 +1,172 @@
+import { gzipSync } from "node:zlib";
+import { integerBetween, pick, type Random } from "@quorate/runtime";
+import type { SimulatedDisk } from "./simulated-disk.ts";
+
+const day = (count: number): string => new Date(1.78e12 + count * 864e5).toISOString().slice(0, 10);
+const digits = (count: number): string => day(count).replaceAll("-", "");
+
+/** The name of a rotated file, by its log's stem and the number of its rotation or its age. */
+const NAMES = {
+  numbered: (stem, _, age) => `${stem}.log.${age}`,
+  "numbered inside": (stem, _, age) => `${stem}.${age}.log`,
+  dateext: (stem, count) => `${stem}.log-${digits(count)}`,
+  hourly: (stem, count) => `${stem}.log-${digits(count)}13`,
+  kubernetes: (stem, count) => `${stem}.log.${digits(count)}-120000`,
+  lumberjack: (stem, count) => `${stem}-${day(count)}T12-00-00.000.log`,
+  pm2: (stem, count) => `${stem}__${day(count)}_00-00-00.log`,
+  "rotating-file-stream": (stem, count) => `${digits(count)}-0000-01-${stem}.log`,
+  unrelated: (stem, count) => `${"x".repeat(count)}${stem.toUpperCase()}.txt`,
+} satisfies Record<string, (stem: string, count: number, age: number) => string>;
+
+const BANNERS = ["", "", "started\n", `${"a long header,".repeat(8)}\n`];
+
+interface Rotated {
+  name: string;
+  readonly count: number;
+  /** Whether a run has ended since its last line was written. */
+  isRead: boolean;
+}
+
+/** A writer of numbered lines, and a rotator with generated habits. */
+export class RotatingLog {
+  readonly name: string;
+  readonly habits;
+  /** The complete lines so far, without banners. */
+  readonly written: string[] = [];
+  readonly #disk: SimulatedDisk;
+  readonly #random: Random;
+  readonly #stem: string;
+  readonly #rotated: Rotated[] = [];
+  /** The remaining steps of a rotation. The reader may run between any two. */
+  #steps: (() => void)[] = [];
+  #unflushed = "";
+  #lines = 0;
+  #readLines = 0;
+  #rotations = 0;
+  /** Whether a run has read a line of the current file, and so knows its content. */
+  #isKnown = false;
+  #hasLines = false;
+  #isUntraceable = false;
+
+  constructor(disk: SimulatedDisk, random: Random, stem: string) {
+    this.#disk = disk;
+    this.#random = random;
+    this.#stem = stem;
+    this.name = `${stem}.log`;
+    const names = pick(random, Object.keys(NAMES) as (keyof typeof NAMES)[]);
+    const method = pick(random, ["rename", "rename", "copy", "compress", "drop"]);
+    this.habits = {
+      names,
+      // A copy under an unrelated name cannot be told from a second file with equal content.
+      method: names === "unrelated" && method !== "drop" ? "rename" : method,
+      directory: names === "unrelated" ? "" : pick(random, ["", "", "old/"]),
+      compresses: names !== "unrelated" && pick(random, [true, false]),
+      banner: pick(random, BANNERS),
+      padding: ".".repeat(pick(random, [0, 0, 1_500])),
+    };
+  }
+
+  get isRotating(): boolean {
+    return this.#steps.length > 0;
+  }
+
+  /** Whether a log that no run has seen is being rotated. Its files wait until it exists again. */
+  get isHidden(): boolean {
+    return this.isRotating && this.#isUntraceable && !this.#disk.has(this.name);
+  }
+
+  step(): void {
+    if (this.isRotating) return this.#steps.shift()!();
+    const action = pick(this.#random, ["write", "write", "half", "rotate", "rotate", "tidy"]);
+    if (action === "write" || action === "half") this.#write(action === "half");
+    else if (action === "rotate") this.#rotate();
+    else this.#tidy();
+  }
+
+  /** Completes the rotation and the line that are in progress. */
+  finish(): void {
+    while (this.isRotating) this.step();
+    this.#flush();
+  }
+
+  /** Records that all complete lines have been committed. */
+  wasRead(): void {
+    if (this.isRotating) return;
+    this.#isKnown = this.#hasLines;
+    this.#readLines = this.written.length;
+    for (const file of this.#rotated) file.isRead = true;
+  }
+
+  #write(isHalf: boolean): void {
+    this.#flush();
+    if (!this.#disk.has(this.name)) this.#disk.write(this.name, this.habits.banner);
+    const line = `line ${++this.#lines} of ${this.#stem}${this.habits.padding}`;
+    const cut = integerBetween(this.#random, 1, line.length);
+    this.#disk.append(this.name, line.slice(0, cut));
+    this.#unflushed = `${line.slice(cut)}\n`;
+    if (!isHalf) this.#flush();
+  }
+
+  #flush(): void {
+    if (this.#unflushed === "") return;
+    this.#disk.append(this.name, this.#unflushed);
+    this.written.push(`line ${this.#lines} of ${this.#stem}${this.habits.padding}`);
+    this.#unflushed = "";
+    this.#hasLines = true;
+  }
+
+  #nameOf(count: number, age: number): string {
+    return this.habits.directory + NAMES[this.habits.names](this.#stem, count, age);
+  }
+
+  #rotate(): void {
+    const disk = this.#disk;
+    const { names, method, banner } = this.habits;
+    if (!disk.has(this.name)) return;
+    // The unread rest of a deleted file is lost, and so is an unknown file under an unrelated name.
+    if (method === "drop" && (!this.#isKnown || this.#lines > this.#readLines)) return;
+    if (names === "unrelated" && !this.#isKnown) return;
+    this.#flush();
+    const count = ++this.#rotations;
+    const shifts = this.#rotated.map((file) => () => {
+      const suffix = file.name.endsWith(".gz") ? ".gz" : "";
+      const name = this.#nameOf(file.count, count - file.count + 1) + suffix;
+      if (name !== file.name) disk.rename(file.name, name);
+      file.name = name;
+    });
+    const file = { name: this.#nameOf(count, 1), count, isRead: false };
+    const steps = {
+      rename: [() => disk.rename(this.name, file.name)],
+      copy: [...this.#copying(this.name, file.name), () => disk.write(this.name, banner)],
+      compress: [...this.#copying(this.name, `${file.name}.gz`), () => disk.remove(this.name)],
+      drop: [() => disk.remove(this.name)],
+    }[method]!;
+    if (method === "compress") file.name += ".gz";
+    if (method !== "drop") this.#rotated.push(file);
+    this.#isUntraceable = !this.#isKnown;
+    if (this.#isUntraceable || pick(this.#random, [true, false]))
+      steps.push(() => disk.write(this.name, banner));
+    this.#steps = [...shifts, ...steps];
+    this.#isKnown = this.#hasLines = false;
+  }
+
+  /** Deletes the oldest file if it has been read, or compresses one. */
+  #tidy(): void {
+    const [oldest] = this.#rotated;
+    const plain = this.#rotated.find(({ name }) => !name.endsWith(".gz"));
+    if (plain && this.habits.compresses) {
+      const { name } = plain;
+      plain.name += ".gz";
+      this.#steps = [...this.#copying(name, plain.name), () => this.#disk.remove(name)];
+    } else if (oldest?.isRead) this.#disk.remove(this.#rotated.shift()!.name);
+  }
+
+  /** Returns the steps that create an empty file, write half of the copy, and complete it. */
+  #copying(from: string, to: string): (() => void)[] {
+    return [0, 0.5, 1].map((share) => () => {
+      const text = this.#disk.bytesOf(from);
+      const bytes = to.endsWith(".gz") ? gzipSync(text) : text;
+      this.#disk.write(to, bytes.subarray(0, Math.floor(share * bytes.length)));
+    });
+  }
+}
