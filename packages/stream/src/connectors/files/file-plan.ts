@@ -39,6 +39,8 @@ export interface Changes {
   /** The splits whose files have changed or are missing. */
   readonly loose: readonly KnownFile[];
   readonly files: readonly SeenFile[];
+  /** The splits whose files exist, but may be absent from `files` because they are being moved. */
+  readonly moving?: ReadonlySet<string>;
 }
 
 /** A file to read from `position`. Without `known`, it needs a new split. */
@@ -83,7 +85,10 @@ export function planFiles(changes: Changes): Plan {
     ...added.filter(({ file }) => file.isSelected),
   ];
   const taken = new Set(assigned.map(({ known }) => known));
-  return { assigned, gone: loose.filter((known) => !taken.has(known)) };
+  return {
+    assigned,
+    gone: loose.filter((known) => !taken.has(known) && !changes.moving?.has(known.split)),
+  };
 }
 
 /** Returns the files that take over a position, by name. */

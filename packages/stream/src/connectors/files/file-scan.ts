@@ -206,9 +206,7 @@ function withoutMoving(
   const files = changes.files.filter(
     (file) => file.endsWithin.size === 0 && listings.every((listing) => isIn(listing, file)),
   );
-  const continued = new Set(files.flatMap((file) => file.continues));
-  const loose = changes.loose.filter(({ split }) => continued.has(split) || !found.has(split));
-  return { ...changes, loose, files };
+  return { ...changes, files, moving: found };
 }
 
 function haveSameFiles(before: Listing, after: Listing): boolean {

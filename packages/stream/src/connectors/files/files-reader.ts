@@ -270,6 +270,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     try {
       const fingerprint = await Fingerprint.of(handle);
       if (!(await fingerprint.matches(handle, position))) return undefined;
+      if (isEmpty(file) && fingerprint.start.head !== "") return undefined;
       const settles = awaitsLastLine ? () => this.#settles(file) : undefined;
       const input = { source: this.#id, split, name, settles };
       reading = new FileReading(input, handle, fingerprint, position, settings);
