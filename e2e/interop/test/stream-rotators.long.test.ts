@@ -5,6 +5,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   rmSync,
   writeFileSync,
 } from "node:fs";
@@ -57,10 +58,15 @@ const ROTATORS: Record<string, (directory: string) => Promise<Writer>> = {
     const options = { dirname, filename: "app-%DATE%.log", maxSize: "1k", zippedArchive: true };
     const log = new DailyRotateFile(options);
     let archiving = 0;
+    let [current] = await once(log, "new");
+    log.on("new", (name) => (current = name));
     log.on("rotate", () => archiving++).on("archive", () => archiving--);
     return {
-      write: (line) =>
-        new Promise<void>((resolve) => log.log!({ [Symbol.for("message")]: line }, resolve)),
+      async write(line) {
+        log.log!({ [Symbol.for("message")]: line }, () => {});
+        // It calls back before it writes, and would compress a file without its pending lines.
+        await expect.poll(() => readFileSync(current, "utf8"), { interval: 2 }).toContain(line);
+      },
       async close() {
         await Promise.all([once(log, "finish"), log.close!()]);
         await expect.poll(() => archiving).toBe(0);

@@ -186,13 +186,16 @@ function assignment(file: SeenFile, from: FilePosition, known: KnownFile | undef
   const { version: _, missingSinceMs: __, ...progress } = from.at === 0 ? file.start : from;
   const hasGrown = !file.isCompressed && file.size > (from.decodedBytes ?? from.at);
   const oldName = known && known.name !== file.name ? known.name : undefined;
-  const isRotated = known?.position.isRotated || oldName !== undefined || !file.isSelected;
+  // A new log can take the position of a rotated file that had only the same header.
+  const isLog = file.isSelected && isLogName(file.name) && file.logs.length === 0;
+  const isRotated =
+    !isLog && (known?.position.isRotated || oldName !== undefined || !file.isSelected);
   const rotatedFrom =
     known?.position.rotatedFrom ?? oldName ?? (file.isSelected ? undefined : file.logs[0]);
   const position = {
     ...progress,
     isEnd: progress.isEnd && !hasGrown,
-    ...(isRotated && { isRotated }),
+    isRotated,
     ...(rotatedFrom && { rotatedFrom }),
   };
   return { file, position, ...(known && { known }) };
