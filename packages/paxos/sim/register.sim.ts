@@ -24,6 +24,7 @@ import {
   type RegisterNode,
   type RegisterStorage,
 } from "../src/register/index.ts";
+import type { AdmissionRecord } from "../src/core/identity.ts";
 import { Admissions } from "./admissions.ts";
 import { ChosenValues } from "./chosen-values.ts";
 import { DurableStates } from "./durable-states.ts";
@@ -64,6 +65,8 @@ class RegisterRun implements SwarmRun<RegisterNode> {
   readonly #chosen = new ChosenValues(() => this.#cover("chosen values checked after a change"));
   readonly #booted = new Set<string>();
   readonly #storageIds = new Map<string, number>();
+  /** By storage ID, the cluster ID and peers that a node without `#admissions` has saved. */
+  readonly #records = new Map<number, AdmissionRecord | undefined>();
   readonly #durable = new DurableStates();
   readonly #collected = new Map<RegisterNode, number>();
   /** The node whose disk is currently much slower than the others. */
@@ -262,8 +265,9 @@ class RegisterRun implements SwarmRun<RegisterNode> {
           this.#context.world.fail(error);
         });
         if (this.#admissions) return loaded;
-        // Without an admission record, `bootstrap` alone decides whether the node votes.
-        return { ...loaded, identity: { ...loaded.identity, admission: undefined } };
+        // No such record is pending, so `bootstrap` alone decides whether the node votes.
+        const admission = this.#records.get(loaded.identity.storageId);
+        return { ...loaded, identity: { ...loaded.identity, admission } };
       },
       read: (key) => {
         // Reads from before a reset are issued together with it, and their results are discarded.
@@ -301,7 +305,10 @@ class RegisterRun implements SwarmRun<RegisterNode> {
         records = now;
         return persisted;
       },
-      ...(this.#admissions?.observe(storage) ?? { saveIdentity: async () => {} }),
+      ...(this.#admissions?.observe(storage) ?? {
+        saveIdentity: async ({ storageId, admission }) =>
+          void this.#records.set(storageId, admission),
+      }),
       keys: this.#smallPages(storage, () => cleanings),
       metrics: () => storage.metrics(),
       close: () => storage.close(),
