@@ -120,6 +120,13 @@ export interface SinkContext {
    * @internal
    */
   readonly checkpointLocation?: string | undefined;
+  /**
+   * A random ID that each checkpoint passes on to the next, if there is a location and a sink with
+   * receipts. It distinguishes machines whose checkpoints have the same location.
+   *
+   * @internal
+   */
+  readonly checkpointStoreId?: string | undefined;
 }
 
 /**
@@ -144,6 +151,12 @@ export interface Sink<T> {
        * @internal
        */
       readonly checkpointLocation?: string | undefined;
+      /**
+       * See `SinkContext.checkpointStoreId`. Undefined unless the run resumes from a checkpoint.
+       *
+       * @internal
+       */
+      readonly checkpointStoreId?: string | undefined;
       /**
        * The receipts of the sink's last commit before `transactions`. A store that does not have
        * that commit is behind the checkpoint.

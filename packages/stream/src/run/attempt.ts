@@ -20,6 +20,7 @@ export type AttemptEnd = "finished" | "stopped";
 export type SubtaskFactory = (
   restored: readonly StoredLayer[],
   events: (subtask: number) => SubtaskEvents,
+  checkpointStoreId?: string,
 ) => readonly SubtaskHandle[];
 
 /** One attempt of a run, from a start or restart until the run ends or fails. */
@@ -51,7 +52,10 @@ export class Attempt {
     const isStored = options.checkpoints.acquire !== undefined;
     const start = from ?? savepoint.at(-1);
     const origin = start ? { checkpointId: start.id } : { isFirstStart: true };
-    this.#origin = isStored ? { ...origin, checkpointLocation: options.checkpoints.location } : {};
+    const { location: checkpointLocation } = options.checkpoints;
+    const receipts = new Receipts(graph, checkpointLocation !== undefined, from?.transactions);
+    const checkpointStoreId = from && receipts.storeId;
+    this.#origin = isStored ? { ...origin, checkpointLocation, checkpointStoreId } : {};
     this.ended = new Promise((resolve, reject) => {
       this.#end = resolve;
       this.#fail = reject;
@@ -59,7 +63,7 @@ export class Attempt {
     // The caller awaits `ended` only after `start`, but the attempt can fail before that.
     this.ended.catch(() => {});
     const restored = from?.layers ?? savepoint;
-    this.#subtasks = createSubtasks(restored, (at) => ({
+    const events = (at: number): SubtaskEvents => ({
       onPart: (part) => this.#checkpointing.onPart(at, part),
       onDeferring: (isDeferring) => {
         this.#checkpointing.onDeferring(at, isDeferring);
@@ -68,7 +72,8 @@ export class Attempt {
       onNeedsCheckpoint: () => this.#checkpointing.hurry(),
       onEnded: () => this.#onEnded(at),
       onFailed: (error) => this.#fail(error),
-    }));
+    });
+    this.#subtasks = createSubtasks(restored, events, receipts.storeId);
     // Layers with a dropped operator are stored again without it, or a later run would restore it.
     const kept = withoutDropped(graph, restored);
     const base = kept === restored ? from?.id : undefined;
@@ -78,7 +83,7 @@ export class Attempt {
       this.#subtasks,
       base,
       base === undefined ? kept : [],
-      new Receipts(graph, from?.transactions),
+      receipts,
       (error) => this.#fail(error),
     );
   }

@@ -17,6 +17,7 @@ import { type DropReport, dropReport } from "../job/dropped-records.ts";
 import { writePipelineMetrics } from "./metric-tables.ts";
 import { type PipelineMetrics, pipelineMetrics, type SubtaskMetrics } from "./metrics.ts";
 import { isPermanentFailure } from "../base/permanent-failure.ts";
+import { hasTransactions } from "./receipts.ts";
 import type { CheckedRunOptions } from "./run-options.ts";
 import { trialRestore } from "./trial-restore.ts";
 
@@ -266,7 +267,8 @@ export class PipelineRun implements AsyncDisposable {
     const checkpoint = await this.#latest(this.#mustVerify);
     this.#failed.signal.throwIfAborted();
     // The sinks are about to commit this checkpoint's transactions, possibly for the first time.
-    if (checkpoint && checkpoint.transactions.size > 0) await checkpoints.committing(checkpoint.id);
+    if (checkpoint && hasTransactions(checkpoint.transactions))
+      await checkpoints.committing(checkpoint.id);
     let savepoint: readonly StoredLayer[] = [];
     if (from && !checkpoint) savepoint = await (state && from.open ? from.open() : from.read());
     // IDs continue after a savepoint, so that a sink can tell which output is ahead of it.

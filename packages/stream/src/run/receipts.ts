@@ -1,10 +1,19 @@
+import { randomUUID } from "node:crypto";
 import type { Graph } from "../graph/graph.ts";
 
 type BySink = ReadonlyMap<string, readonly unknown[]>;
 
+const RECEIPTS = " ← receipts";
+const STORE_ID_KEY = "← store ID";
+
 /** Receipts are stored with the transactions, under a key that is no sink's ID. */
 export function receiptsKey(sinkId: string): string {
-  return `${sinkId} ← receipts`;
+  return sinkId + RECEIPTS;
+}
+
+/** Whether a checkpoint lists anything for a sink to commit. */
+export function hasTransactions(stored: BySink): boolean {
+  return stored.keys().some((key) => key !== STORE_ID_KEY && !key.endsWith(RECEIPTS));
 }
 
 /**
@@ -12,11 +21,17 @@ export function receiptsKey(sinkId: string): string {
  * only its own transactions, which do not show that a sink's store has lost earlier ones.
  */
 export class Receipts {
+  /** See `SinkContext.checkpointStoreId`. */
+  readonly storeId: string | undefined;
   readonly #graph: Graph;
   readonly #byKey = new Map<string, readonly unknown[]>();
 
-  constructor(graph: Graph, restored: BySink = new Map()) {
+  constructor(graph: Graph, hasLocation: boolean, restored: BySink = new Map()) {
     this.#graph = graph;
+    const isNeeded = graph.some((node) => node.role === "sink" && node.sink.receiptOf);
+    this.storeId = restored.get(STORE_ID_KEY)?.[0] as string | undefined;
+    if (hasLocation && isNeeded) this.storeId ??= randomUUID();
+    if (this.storeId) this.#byKey.set(STORE_ID_KEY, [this.storeId]);
     this.advance(restored);
   }
 

@@ -12,7 +12,7 @@ export function runGraph(graph: Graph, checked: CheckedRunOptions): PipelineRun 
     hasDurableCheckpoints,
     checkpointLocation: checked.checkpoints.location,
   };
-  return new PipelineRun(graph, checked, (restored, events) => [
-    new SubtaskLoop(graph, { ...options, restored }, events(0)),
+  return new PipelineRun(graph, checked, (restored, events, checkpointStoreId) => [
+    new SubtaskLoop(graph, { ...options, restored, checkpointStoreId }, events(0)),
   ]);
 }

@@ -38,6 +38,8 @@ export interface SubtaskOptions extends JobOptions {
   readonly clock?: Clock;
   /** See `CheckpointStore.location`. */
   readonly checkpointLocation?: string | undefined;
+  /** See `SinkContext.checkpointStoreId`. */
+  readonly checkpointStoreId?: string | undefined;
   /**
    * A source is paused while it is more than this much event time ahead of the slowest source that
    * has a watermark and is not idle.
@@ -107,14 +109,21 @@ export class Subtask {
    */
   async open(turns?: readonly string[]): Promise<void> {
     await this.job.restored();
-    const { subtask = 0, subtasks = 1, onReady = () => {}, checkpointLocation } = this.#options;
+    const { subtask = 0, subtasks = 1, onReady = () => {} } = this.#options;
+    const { checkpointLocation, checkpointStoreId } = this.#options;
     const { signal } = this.#aborted;
     for (const node of this.#graph) {
       if (signal.aborted) break;
       const { id } = node;
       if (node.role === "sink") {
         const buffer = this.job.sinks.get(id);
-        const writer = await node.sink.open({ id, subtask, subtasks, checkpointLocation });
+        const writer = await node.sink.open({
+          id,
+          subtask,
+          subtasks,
+          checkpointLocation,
+          checkpointStoreId,
+        });
         if (buffer) this.#writings.push(new Writing(id, buffer, writer));
       }
       const input = this.job.sources.get(id);

@@ -78,7 +78,7 @@ export async function runProgram(
   validate.argument("parallelism", parallelism, is.integer({ min: 1, max: keyGroups }));
   const threadOptions = { ...threadOptionsOf(checked), batchRecords, credits };
   const logs = new ThreadLogs(checked.clock);
-  const createSubtasks: SubtaskFactory = (restored, events) => {
+  const createSubtasks: SubtaskFactory = (restored, events, checkpointStoreId) => {
     const peers = meshOf(parallelism);
     const alignment = alignmentMemory(parallelism, pipeline.graph);
     return peers.map((ports, subtask) => {
@@ -90,7 +90,7 @@ export async function runProgram(
         peers: [],
         restored: [],
         alignment,
-        options: threadOptions,
+        options: { ...threadOptions, checkpointStoreId },
         forwardsLogs: hasLogger(),
       };
       const layers = partOf(restored, keyGroups, subtask, parallelism);

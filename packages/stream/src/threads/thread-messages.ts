@@ -52,6 +52,7 @@ export interface ThreadOptions {
   readonly isObserved: boolean;
   readonly hasDurableCheckpoints?: boolean;
   readonly checkpointLocation?: string | undefined;
+  readonly checkpointStoreId?: string | undefined;
   readonly closeWindowsAtEnd: boolean | undefined;
   readonly onError: ErrorPolicy;
   readonly allowDropped: readonly string[];

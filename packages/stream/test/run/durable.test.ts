@@ -70,6 +70,22 @@ describe("a run with checkpoints in files", () => {
       { numRuns: 60 },
     );
   });
+
+  it("does not mark a checkpoint that has only receipts as committed", async () => {
+    const fileSystem = new MemoryFileSystem();
+    const sink = Object.assign(new MemorySink<number>(), { receiptOf: () => "receipt" });
+    for (let run = 0; run < 3; run++) {
+      const pipeline = createPipeline();
+      pipeline
+        .from(fromArray([1]))
+        .named("numbers")
+        .to(sink, "sink");
+      const checkpoints = fileCheckpoints({ directory: "/ck", fileSystem });
+      await runPipeline(pipeline, { checkpoints }).done;
+    }
+    for (const id of [2, 3]) await fileSystem.remove(`/ck/checkpoint-00000000000${id}`);
+    expect((await fileCheckpoints({ directory: "/ck", fileSystem }).latest())?.id).toBe(1);
+  });
 });
 
 describe("a savepoint", () => {

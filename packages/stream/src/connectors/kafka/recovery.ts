@@ -45,6 +45,9 @@ export interface RecoveryOptions {
   readonly start: { readonly location: string; readonly checkpointId: number } | undefined;
 }
 
+/** Brokers report this ID while their `inter.broker.protocol.version` is below 2.8. */
+const NO_ID = /^[0-]+$/;
+
 const GO_ON =
   'To continue without the missing records, start once with afterLoss: "go-on". To write them ' +
   "again, delete the checkpoints and recreate the topic";
@@ -115,7 +118,7 @@ async function checkNotBehind(
 /** @throws {StreamError} `transaction-lost` if the transaction's topic now has another ID. */
 export function checkSameTopic(written: PreparedTransaction, currentId: string): void {
   const { topic, topicId = currentId, checkpointId } = written;
-  if (topicId === currentId) return;
+  if (topicId === currentId || NO_ID.test(topicId) || NO_ID.test(currentId)) return;
   const message =
     `topic ${topic} has the ID ${currentId}, but checkpoint ${checkpointId} was written to the ID ` +
     `${topicId}: the topic was recreated, or this is another cluster. ${GO_ON}`;

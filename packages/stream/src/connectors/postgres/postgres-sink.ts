@@ -98,9 +98,10 @@ export function postgresSink<T>(
     receiptOf,
     recover: async (context, transactions) => {
       const { id, checkpointLocation: location, checkpointId = 0, receipts = [] } = context;
+      const { checkpointStoreId: storeId } = context;
       await inTransaction(pool, (client) => progress.createTables(client));
       await inTransaction(pool, async (client) => {
-        if (location) await progress.checkNotAhead(client, id, { location, checkpointId });
+        if (location) await progress.checkNotAhead(client, id, { location, storeId, checkpointId });
         for (const receipt of receipts) await progress.checkHas(client, receipt as Receipt);
       });
       for (const transaction of transactions as readonly PreparedRows<T>[]) {
@@ -169,7 +170,8 @@ class RowsWriter<T> implements SinkWriter<T> {
   }
 
   async prepare(checkpointId: number): Promise<PreparedRows<T> | undefined> {
-    const { id: sink, subtask, run, checkpointLocation: location } = this.#options;
+    const { id: sink, subtask, run } = this.#options;
+    const { checkpointLocation: location, checkpointStoreId: storeId } = this.#options;
     const records = this.#records;
     const parts = [this.#firstPart, this.#nextPart] as const;
     if (this.#client) {
@@ -178,7 +180,7 @@ class RowsWriter<T> implements SinkWriter<T> {
     }
     this.#records = [];
     this.#firstPart = this.#nextPart;
-    const rows = { sink, subtask, run, checkpointId, location, records };
+    const rows = { sink, subtask, run, checkpointId, location, storeId, records };
     if (parts[0] < parts[1]) return { ...rows, parts };
     return records.length > 0 ? rows : undefined;
   }

@@ -17,23 +17,35 @@ export interface PreparedRows<T> {
   readonly records: readonly T[];
   /** The location of the run's checkpoints, if it has one. */
   readonly location?: string | undefined;
+  /** See `SinkContext.checkpointStoreId`. */
+  readonly storeId?: string | undefined;
 }
 
 /** Identifies a commit. See `Sink.receiptOf`. */
-export interface Receipt extends Pick<PreparedRows<unknown>, "sink" | "subtask" | "checkpointId"> {
+export interface Receipt extends Pick<
+  PreparedRows<unknown>,
+  "sink" | "subtask" | "checkpointId" | "storeId"
+> {
   readonly location: string;
 }
 
 export function receiptOf(transaction: unknown): Receipt | undefined {
-  const { sink, subtask, checkpointId, location } = transaction as PreparedRows<unknown>;
-  return location === undefined ? undefined : { sink, subtask, checkpointId, location };
+  const { sink, subtask, checkpointId, location, storeId } = transaction as PreparedRows<unknown>;
+  return location === undefined ? undefined : { sink, subtask, checkpointId, location, storeId };
 }
 
 /**
- * A marker is a row with the last checkpoint that any run has written from one location. Its `run`
- * is this prefix and the location, so the table needs no column that only its owner could add.
+ * A marker is a row with the last checkpoint that any run has written from one checkpoint store.
+ * Its `run` names that store, so the table needs no column that only its owner could add.
  */
 const MARKER = "checkpoints in ";
+const WITH_ID = " with the ID ";
+
+type Store = Pick<Receipt, "location" | "storeId">;
+
+function markerOf({ location, storeId }: Store): string {
+  return MARKER + location + (storeId === undefined ? "" : WITH_ID + storeId);
+}
 
 /** Records per staged part. A PostgreSQL value is limited to 1 GB. */
 const PART_RECORDS = 5_000;
@@ -89,24 +101,39 @@ export class Progress {
     await ifAllowed(client, `DELETE FROM ${this.#table} WHERE ${old}`);
   }
 
-  /** @throws {StreamError} `incompatible-state` if a later checkpoint has been written. */
+  /**
+   * Without a `storeId`, as after a loss of all checkpoints, any store in the location counts.
+   *
+   * @throws {StreamError} `incompatible-state` if a later checkpoint has been written.
+   */
   async checkNotAhead(
     client: ClientBase,
     sink: string,
-    start: { readonly location: string; readonly checkpointId: number },
+    start: Store & { readonly checkpointId: number },
   ): Promise<void> {
     const markers = this.#markers(sink, start.location);
-    const writtenId = await lastCheckpoint(client, markers);
+    const own = start.storeId === undefined ? "" : ` AND run = ${quoteText(markerOf(start))}`;
+    const { rows } = await client.query(`SELECT max(checkpoint) AS id FROM ${markers}${own}`);
+    const writtenId = Number(rows[0]?.id ?? 0);
     if (writtenId <= start.checkpointId) return;
     const remedy = `clear the output and run: DELETE FROM ${markers}`;
-    throw outputAhead("the database", writtenId, start, remedy);
+    const ofAnother =
+      "If that output is another pipeline's, give this one another checkpoint location. ";
+    throw outputAhead("the database", writtenId, start, remedy, own ? "" : ofAnother);
   }
 
   /** @throws {StreamError} `transaction-lost` if the database does not have the commit. */
   async checkHas(client: ClientBase, receipt: Receipt): Promise<void> {
     const { sink, subtask, location, checkpointId } = receipt;
     const markers = this.#markers(sink, location);
-    const writtenId = await lastCheckpoint(client, `${markers} AND subtask = ${subtask}`);
+    // At SERIALIZABLE, a SELECT would conflict with the concurrent commits of the other subtasks.
+    const { rows } = await client.query(
+      `INSERT INTO ${this.#table} AS noted (sink, subtask, run, checkpoint) VALUES ($1, $2, $3, 0)
+         ON CONFLICT (sink, subtask, run) DO UPDATE SET checkpoint = noted.checkpoint
+         RETURNING checkpoint`,
+      [sink, subtask, markerOf(receipt)],
+    );
+    const writtenId = Number(rows[0].checkpoint);
     if (writtenId >= checkpointId) return;
     const found = writtenId === 0 ? "none" : `only checkpoint ${writtenId}`;
     const message =
@@ -116,9 +143,10 @@ export class Progress {
     throw new StreamError("transaction-lost", message);
   }
 
-  /** Returns the SQL after `FROM` that selects a sink's markers. */
+  /** Returns the SQL after `FROM` that selects a sink's markers of all stores in a location. */
   #markers(sink: string, location: string): string {
-    return `${this.#table} WHERE sink = ${quoteText(sink)} AND run = ${quoteText(MARKER + location)}`;
+    const isInLocation = `split_part(run, '${WITH_ID}', 1) = ${quoteText(MARKER + location)}`;
+    return `${this.#table} WHERE sink = ${quoteText(sink)} AND ${isInLocation}`;
   }
 
   /** Stages records as parts numbered from `from`. Returns the next unused number. */
@@ -155,10 +183,10 @@ export class Progress {
       VALUES ($1, $2, $3, $4) ON CONFLICT (sink, subtask, run)
       DO UPDATE SET checkpoint = excluded.checkpoint${isDated ? ", noted_at = now()" : ""}
       WHERE noted.checkpoint < excluded.checkpoint RETURNING ${DURABLE_COMMIT}`;
+    // The marker comes first, as after `checkHas`, so that overlapping runs cannot deadlock.
+    const receipt = receiptOf(rows);
+    if (receipt) await client.query(advance, [sink, subtask, markerOf(receipt), checkpointId]);
     const { rowCount } = await client.query(advance, [sink, subtask, run, checkpointId]);
-    // Also if the records are written: 0.3.0 may have committed them, without a marker.
-    if (rows.location !== undefined)
-      await client.query(advance, [sink, subtask, MARKER + rows.location, checkpointId]);
     if (rowCount !== 1) {
       // The checkpoint is still in use, so extend its retention.
       const which = "sink = $1 AND subtask = $2 AND run = $3";
@@ -192,12 +220,6 @@ export class Progress {
     this.#isDated.catch(() => (this.#isDated = undefined));
     return this.#isDated;
   }
-}
-
-/** Returns the highest checkpoint ID among some rows, or 0 if there are none. */
-async function lastCheckpoint(client: ClientBase, rows: string): Promise<number> {
-  const found = await client.query<{ id: unknown }>(`SELECT max(checkpoint) AS id FROM ${rows}`);
-  return Number(found.rows[0]?.id ?? 0);
 }
 
 /** Runs a statement in the open transaction, and skips it if the user lacks the privilege. */

@@ -42,13 +42,14 @@ export function outputAhead(
   committedId: number,
   { location, checkpointId }: { readonly location: string; readonly checkpointId: number },
   remedy: string,
+  alternative = "",
 ): StreamError {
   const start =
     checkpointId === 0 ? "has no checkpoint" : `resumes from checkpoint ${checkpointId}`;
   const message =
     `${output} has the output of checkpoint ${committedId} of ${location}, but the run ${start}, ` +
-    `so it would write records again. Put back the latest checkpoints. To start over, delete any ` +
-    `checkpoints, and ${remedy}`;
+    `so it would write records again. Put back the latest checkpoints. ${alternative}` +
+    `To start over, delete any checkpoints, and ${remedy}`;
   return new StreamError("incompatible-state", message);
 }
 

@@ -5,6 +5,7 @@ import { sinkCases, sourceCases } from "@quorate/test-kit/connector-cases";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { KafkaClient } from "../../../src/connectors/kafka/kafka-client.ts";
 import { commitLastingOffset, committedOffset } from "../../../src/connectors/kafka/offsets.ts";
+import { checkSameTopic } from "../../../src/connectors/kafka/recovery.ts";
 import * as stream from "../../../src/index.ts";
 import {
   kafkaSink,
@@ -175,6 +176,13 @@ describe("a sink that has committed", () => {
     await write(sinkOf(topic, { afterLoss: "go-on" }), ["a"], checkpoints);
     await write(sinkOf(topic), ["a", "b"], checkpoints);
     expect(await contentOf(broker.address, topic)).toEqual(["b"]);
+  });
+
+  it("accepts the first ID of a topic that had none", async () => {
+    const topic = await newTopic();
+    const id = await newClient().topicId(topic);
+    const written = { topic, topicId: id.replaceAll(/\w/g, "0"), checkpointId: 1 };
+    expect(() => checkSameTopic(written as never, id)).not.toThrow();
   });
 
   it("accepts a pipeline with other checkpoints, such as the next day's", async () => {

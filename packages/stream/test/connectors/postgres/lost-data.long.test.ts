@@ -1,3 +1,4 @@
+import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { startPostgres, type StartedServer } from "@quorate/servers";
 import { sinkCases, sourceCases } from "@quorate/test-kit/connector-cases";
 import pg from "pg";
@@ -14,12 +15,15 @@ import { missing } from "./server.ts";
 const TABLE = `CREATE TABLE words (id serial PRIMARY KEY, word text);
   ALTER TABLE words REPLICA IDENTITY FULL`;
 const INSERT = "INSERT INTO words (word) SELECT unnest($1::text[])";
+/** Release 0.3.0 records neither markers nor receipts. */
+const NO_LOCATION = { location: undefined };
 
 let server: StartedServer;
 let databases = 0;
 
-function poolOf(database: string): pg.Pool {
-  const pool = new pg.Pool({ host: "127.0.0.1", port: server.port, user: "postgres", database });
+function poolOf(database: string, options?: string): pg.Pool {
+  const { port } = server;
+  const pool = new pg.Pool({ host: "127.0.0.1", port, user: "postgres", database, options });
   pool.on("error", () => {});
   return pool;
 }
@@ -131,6 +135,53 @@ describe.skipIf(missing !== "")(`on a real server${missing}`, () => {
       cause: { code: "incompatible-state" },
     });
     expect(await database.output()).toEqual(["a", "b"]);
+  });
+
+  it.for(["0.3.0", "this release"])(
+    "containers with the same checkpoint path, which %s started, resume in any order",
+    async (release) => {
+      const database = await Database.create();
+      const [a, b] = [new MemoryFileSystem(), new MemoryFileSystem()];
+      const storeOn = (fileSystem: MemoryFileSystem) =>
+        stream.fileCheckpoints({ directory: "/checkpoints", fileSystem });
+      for (const disk of [a, b]) {
+        if (release !== "0.3.0") await write(database.sink(), [], storeOn(disk));
+        else await write(database.sink(), ["1"], Object.assign(storeOn(disk), NO_LOCATION));
+      }
+      for (const words of ["12", "123"]) await write(database.sink(), words.split(""), storeOn(a));
+      await write(database.sink(), ["1", "2"], storeOn(b));
+      expect((await database.output()).toSorted()).toEqual(["1", "1", "2", "2", "3"]);
+
+      const withoutVolume = write(database.sink(), ["1"], storeOn(new MemoryFileSystem()));
+      await expect(withoutVolume).rejects.toThrow("If that output is another pipeline's");
+    },
+  );
+
+  it("subtasks commit concurrently in a database whose default is serializable", async () => {
+    const database = await Database.create();
+    const pool = poolOf(database.name, "-c default_transaction_isolation=serializable");
+    onTestFinished(() => pool.end());
+    let bothWrite = Promise.withResolvers<void>();
+    let writes = 0;
+    const sink = postgresSink<string>(pool, {
+      async write(client, words) {
+        await client.query(INSERT, [words]);
+        if (++writes % 2 === 0) bothWrite.resolve();
+        await bothWrite.promise;
+      },
+    });
+    const context = { id: "output", subtasks: 2, checkpointLocation: "/checkpoints" };
+    await sink.recover(context, []);
+    const writers = await Promise.all(
+      [0, 1].map(async (subtask) => sink.open({ ...context, subtask })),
+    );
+    for (const checkpointId of [1, 2, 3]) {
+      bothWrite = Promise.withResolvers();
+      for (const writer of writers) await writer.write(["a"]);
+      await Promise.all(writers.map(async (one) => one.commit(await one.prepare(checkpointId))));
+      await pool.query("ANALYZE quorate_stream_progress");
+    }
+    expect(await database.output()).toHaveLength(6);
   });
 
   it("a sink resumes after more than a year without output", async () => {
