@@ -68,7 +68,9 @@ const ROTATORS: Record<string, (directory: string) => Promise<Writer>> = {
         await expect.poll(() => readFileSync(current, "utf8"), { interval: 2 }).toContain(line);
       },
       async close() {
-        await Promise.all([once(log, "finish"), log.close!()]);
+        const finished = once(log, "finish");
+        log.close!();
+        await finished;
         await expect.poll(() => archiving).toBe(0);
       },
     };

@@ -83,9 +83,20 @@ export class FileScan {
       isTorn ||= inspected === undefined;
     }
     const files: SeenFile[] = [];
+    const archived = new Map<number | undefined, string>();
+    for (const { name, position } of unchanged.values())
+      if (position.isCompressed) archived.set(position.sum?.crc32, name);
+    for (const { name, start, isCompressed, continues } of seen.values())
+      if (isCompressed && continues.length > 0) archived.set(start.sum?.crc32, name);
     for (const file of seen.values()) {
       const isInPlace = file.continues.includes(looseByName.get(file.name)?.split ?? "");
-      const copyOf = isInPlace ? [] : await this.#originals(file, seen, unchanged, looseByName);
+      // An archive is rotated on without the copy that was extracted from it.
+      const archive = file.isCompressed ? undefined : archived.get(file.start.sum?.crc32);
+      const isRelated = archive && listed.get(archive)!.logs.some((log) => file.logs.includes(log));
+      const related = isRelated ? [archive] : [];
+      const copyOf = isInPlace
+        ? []
+        : await this.#originals(file, related, seen, unchanged, looseByName);
       isTorn ||= copyOf === undefined;
       files.push({ ...file, copyOf: copyOf ?? file.logs });
     }
@@ -138,6 +149,7 @@ export class FileScan {
    */
   async #originals(
     file: SeenFile,
+    archives: readonly string[],
     seen: ReadonlyMap<string, SeenFile>,
     unchanged: ReadonlyMap<string, KnownFile>,
     loose: ReadonlyMap<string, KnownFile>,
@@ -147,7 +159,7 @@ export class FileScan {
     const namesakes = plain === file.name ? [`${plain}.gz`, `${plain}.zst`] : [plain];
     const logs = file.logs.filter((log) => isLogName(log) || isKnown(log));
     const originals: string[] = [];
-    for (const name of new Set([...namesakes, ...logs])) {
+    for (const name of new Set([...namesakes, ...archives, ...logs])) {
       const expected = seen.get(name)?.start ?? unchanged.get(name)?.position;
       if (
         !expected ||

@@ -271,6 +271,11 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
       const fingerprint = await Fingerprint.of(handle);
       if (!(await fingerprint.matches(handle, position))) return undefined;
       if (isEmpty(file) && fingerprint.start.head !== "") return undefined;
+      if (settings.follow || position.isRotated) {
+        // Another file with the same header may have been rotated to this name since the scan.
+        const [entry] = await this.#disk.stat([this.#listing.path(name)]);
+        if (entry?.id !== position.id) return undefined;
+      }
       const settles = awaitsLastLine ? () => this.#settles(file) : undefined;
       const input = { source: this.#id, split, name, settles };
       reading = new FileReading(input, handle, fingerprint, position, settings);

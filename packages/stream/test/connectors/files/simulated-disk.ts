@@ -55,7 +55,7 @@ export class SimulatedDisk implements InputDisk {
   }
 
   append(name: string, text: string): void {
-    this.write(name, `${this.has(name) ? this.bytesOf(name) : ""}${text}`);
+    this.write(name, `${this.has(name) ? this.bytesOf(name).toString() : ""}${text}`);
   }
 
   rename(from: string, to: string): void {
