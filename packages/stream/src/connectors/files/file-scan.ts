@@ -216,7 +216,10 @@ function withoutMoving(
   listings: readonly Listing[],
 ): Changes {
   const files = changes.files.filter(
-    (file) => file.endsWithin.size === 0 && listings.every((listing) => isIn(listing, file)),
+    (file) =>
+      file.endsWithin.size === 0 &&
+      file.copyOf.length === 0 &&
+      listings.every((listing) => isIn(listing, file)),
   );
   return { ...changes, files, moving: found };
 }

@@ -411,7 +411,8 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     const file = known
       ? this.#files.get(known.split)!
       : this.#track(this.#newSplit(name), position);
-    if (file.name !== name || file.position.id !== entry.id || file.position.at === 0)
+    const { id, createdAtMs, at } = file.position;
+    if (file.name !== name || id !== entry.id || createdAtMs !== entry.createdAtMs || at === 0)
       await this.#close(file);
     file.name = name;
     file.position = {

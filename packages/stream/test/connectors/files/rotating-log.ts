@@ -25,6 +25,8 @@ interface Rotated {
   readonly count: number;
   /** Whether a run has ended since its last line was written. */
   isRead: boolean;
+  /** A file with only a banner looks like a copy of its log, so a run may leave it for later. */
+  readonly isOnlyBanner: boolean;
 }
 
 /** A writer of numbered lines, and a rotator with generated habits. */
@@ -94,7 +96,7 @@ export class RotatingLog {
     if (this.isRotating) return;
     this.#isKnown = this.#hasLines;
     this.#readLines = this.written.length;
-    for (const file of this.#rotated) file.isRead = true;
+    for (const file of this.#rotated) file.isRead = !file.isOnlyBanner;
   }
 
   #write(isHalf: boolean): void {
@@ -134,7 +136,12 @@ export class RotatingLog {
       if (name !== file.name) disk.rename(file.name, name);
       file.name = name;
     });
-    const file = { name: this.#nameOf(count, 1), count, isRead: false };
+    const file = {
+      name: this.#nameOf(count, 1),
+      count,
+      isRead: false,
+      isOnlyBanner: banner !== "" && !this.#hasLines,
+    };
     const steps = {
       rename: [() => disk.rename(this.name, file.name)],
       copy: [...this.#copying(this.name, file.name), () => disk.write(this.name, banner)],
