@@ -675,7 +675,7 @@ importers:
         specifier: workspace:*
         version: link:../file-system
       '@quorate/kv':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../kv
       '@quorate/leaderless-store':
         specifier: workspace:*
