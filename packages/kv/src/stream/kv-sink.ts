@@ -181,13 +181,13 @@ async function requireNotNested(
   store: KvSinkOptions<never>["store"],
   prefix: string,
 ): Promise<void> {
-  const outers = Array.from({ length: prefix.length }, (_, length) => prefix.slice(0, length));
-  while (outers.length > 0) {
-    const reads = outers.splice(0, MAX_WRITES).map((outer) => range(outer + CHECKPOINT));
-    const marker = entriesIn(await read(store, reads)).find((kv) => STORED_ID.test(utf8(kv.value)));
+  // Each marker is read separately, because a sharded store may have them in different groups.
+  for (let length = 0; length < prefix.length; length++) {
+    const outer = prefix.slice(0, length);
+    const [marker] = markersIn(outer, await read(store, [range(outer + CHECKPOINT)]));
     if (!marker) continue;
     const message =
-      `the prefix "${prefix}" is within "${utf8(marker.key).slice(0, -CHECKPOINT.length)}", which another sink ` +
+      `the prefix "${prefix}" is within "${outer}", which another sink ` +
       `owns; give each sink a prefix of its own, or delete "${utf8(marker.key)}" if that sink is gone`;
     throw new KvError("invalid-option", message);
   }
