@@ -9,6 +9,7 @@ import type { ExtendedKvWatch } from "../client/watch/kv-watch.ts";
 import { KvError, validate } from "../kv-error.ts";
 import type { KeyValue } from "../operation-result.ts";
 import { type KeyRange, withPrefix } from "../prefix.ts";
+import type { WatchEvent } from "../watch/watch-event.ts";
 
 /** Selects the stores and the keys to read. */
 export interface KvSourceOptions<T> {
@@ -63,10 +64,14 @@ export function kvSource<T>(options: KvSourceOptions<T>): Source<T> {
   for (const [name, kv] of Object.entries(stores)) {
     validate.argument(`stores.${name}`, kv, is.object("a KvClient", ["range", "watch"]));
   }
+  const filter = { noDeletes: allowDeletes ?? false, prevKv: !(allowOverwrites && allowDeletes) };
 
-  function recordsOf(name: string, { kvs, deleted = [] }: Pick<Changes, "kvs" | "deleted">): T[] {
-    const gone = deleted.find((kv) => decode(kv) !== undefined);
-    if (gone) throw wasDeleted(name, gone);
+  function recordsOf(name: string, kvs: readonly KeyValue[], events: readonly WatchEvent[]): T[] {
+    for (const { kind, prevKv } of events) {
+      const isAllowed = kind === "put" ? allowOverwrites : allowDeletes;
+      if (isAllowed || !prevKv || decode(prevKv) === undefined) continue;
+      throw kind === "put" ? wasOverwritten(name, prevKv) : wasDeleted(name, prevKv);
+    }
     const records: T[] = [];
     for (const kv of kvs) {
       const record = decode(kv);
@@ -79,7 +84,7 @@ export function kvSource<T>(options: KvSourceOptions<T>): Source<T> {
 
   async function* split(name: string, start: Position, reading: Reading): AsyncGenerator<Batch<T>> {
     let position = start;
-    for await (const { kvs, deleted, revision, ...progress } of changesAfter(
+    for await (const { kvs, events = [], revision, ...progress } of changesAfter(
       reading,
       start.revision,
     )) {
@@ -96,7 +101,7 @@ export function kvSource<T>(options: KvSourceOptions<T>): Source<T> {
       position = { revision, identity };
       yield {
         split: name,
-        records: recordsOf(name, { kvs, deleted }),
+        records: recordsOf(name, kvs, events),
         position: revision,
         ...progress,
       };
@@ -106,7 +111,7 @@ export function kvSource<T>(options: KvSourceOptions<T>): Source<T> {
     isEndless: true,
     open: async function* (context): AsyncGenerator<Batch<T>> {
       const { subtask, subtasks, positions, storeIds, signal, followsClock = false } = context;
-      const reading = { prefix, signal, followsClock, noDeletes: allowDeletes ?? false };
+      const reading = { prefix, signal, followsClock, filter };
       const splits = Object.entries(stores)
         .filter((_, at) => at % subtasks === subtask)
         .map(([name, kv]) => {
@@ -164,14 +169,14 @@ interface Reading {
   readonly prefix: string;
   readonly signal: AbortSignal;
   readonly followsClock: boolean;
-  readonly noDeletes: boolean;
+  readonly filter: { readonly noDeletes: boolean; readonly prevKv: boolean };
 }
 
 /** Written keys, in revision order. */
 interface Changes {
   readonly kvs: readonly KeyValue[];
-  /** The last versions of the keys that were deleted. */
-  readonly deleted?: readonly KeyValue[] | undefined;
+  /** The events of these revisions, which show earlier values and deletions. A scan has none. */
+  readonly events?: readonly WatchEvent[];
   /** All keys up to and including this revision have been delivered. */
   readonly revision: number;
   /** False once the store has confirmed that the reader has caught up. */
@@ -224,23 +229,19 @@ async function* changesAfter(reading: Reading, after: number): AsyncGenerator<Ch
 }
 
 async function* watched(reading: Reading, after: number): AsyncGenerator<Changes> {
-  const { kv, prefix, signal, followsClock, noDeletes } = reading;
-  const options = { startRevision: after + 1, noDeletes, prevKv: !noDeletes, timeoutMs: Infinity };
+  const { kv, prefix, signal, followsClock, filter } = reading;
+  const options = { ...filter, startRevision: after + 1, timeoutMs: Infinity };
   const watch = kv.watch(withPrefix(prefix), { ...options, signal, progress: true });
   await watch.started;
   // The first progress mark follows the backlog. Without this request, it comes at the next interval.
   (watch as Partial<ExtendedKvWatch>).requestProgress?.();
   let hasMore = true;
   let head: Head | undefined;
-  let kvs: KeyValue[] = [];
-  let deleted: KeyValue[] = [];
-  for await (const { events, revision, isFragment } of watch) {
-    for (const event of events) {
-      if (event.kind === "put") kvs.push(event.kv);
-      else if (event.prevKv) deleted.push(event.prevKv);
-    }
+  let events: WatchEvent[] = [];
+  for await (const { events: received, revision, isFragment } of watch) {
+    for (const event of received) events.push(event);
     if (isFragment) continue; // A position within a revision would skip its other keys.
-    const isMark = events.length === 0 && kvs.length + deleted.length === 0;
+    const isMark = events.length === 0;
     if (isMark && followsClock) {
       // A progress mark may have waited in a buffer, so its arrival does not prove that the reader
       // is caught up now. Read the store's revision, and report the time of that read once a mark
@@ -252,9 +253,9 @@ async function* watched(reading: Reading, after: number): AsyncGenerator<Changes
     }
     if (isMark && !hasMore) continue;
     if (isMark) hasMore = false;
-    yield { kvs, deleted, revision, hasMore };
-    kvs = [];
-    deleted = [];
+    const kvs = events.filter(({ kind }) => kind === "put").map(({ kv: written }) => written);
+    yield { kvs, events, revision, hasMore };
+    events = [];
   }
 }
 

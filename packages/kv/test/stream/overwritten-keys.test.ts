@@ -38,12 +38,29 @@ it.each([
     await kv.put("orders/2", "rice");
     const decode = ({ key, value }) => (utf8(key).endsWith("/status") ? undefined : utf8(value));
     const source = kvSource({ stores: { kv }, prefix: "orders/", decode, ...options });
-    const { signal } = new AbortController();
-    const first = async () => {
-      const context = { subtask: 0, subtasks: 1, positions: new Map([["kv", 2]]), signal };
-      for await (const { records } of source.open(context))
-        if (records.length > 0) return records[0];
-    };
-    expect(await first().catch(({ message }) => message)).toContain(outcome);
+    expect(await firstAfter(source, 2).catch(({ message }) => message)).toContain(outcome);
   },
 );
+
+it.each([
+  [{}, '"orders/1" in store "kv" was overwritten'],
+  [{ allowDeletes: true }, '"orders/1" in store "kv" was overwritten'],
+  [{ allowOverwrites: true, allowDeletes: false }, "rice"],
+])(
+  "a source with %j, after a record was overwritten with a value that it skips: %s",
+  async (options, outcome) => {
+    await using store = await startLocalKv();
+    const kv = await store.client();
+    for (const value of ["soup", "void"]) await kv.put("orders/1", value);
+    await kv.put("orders/2", "rice");
+    const decode = ({ value }) => (utf8(value) === "void" ? undefined : utf8(value));
+    const source = kvSource({ stores: { kv }, prefix: "orders/", decode, ...options });
+    expect(await firstAfter(source, 2).catch(({ message }) => message)).toContain(outcome);
+  },
+);
+
+async function firstAfter(source, revision) {
+  const { signal } = new AbortController();
+  const context = { subtask: 0, subtasks: 1, positions: new Map([["kv", revision]]), signal };
+  for await (const { records } of source.open(context)) if (records.length > 0) return records[0];
+}
