@@ -1,5 +1,5 @@
 import { createKey } from "@quorate/encryption";
-import { type Clock, systemClock } from "@quorate/runtime";
+import { type Clock, seededRandom, systemClock } from "@quorate/runtime";
 import { copyFile, mkdtemp, rm, truncate } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
@@ -165,6 +165,49 @@ describe("a backup writer", () => {
     cluster.list.hook = () => {};
     expect((await add()).saved.position).toBe(4);
     expect(await pointTimes()).toHaveLength(4);
+  });
+});
+
+describe("a copy of the cluster that backs up to the same place", () => {
+  it.for([1, 2, 3, 4])("succeeds it, until the original writes again (seed %i)", async (seed) => {
+    const random = seededRandom(`${seed}`);
+    const onWarning = vi.fn<(message: string) => void>();
+    const newest = new Map<BackedUpCluster, number>();
+    const isFollowing = seed % 2 === 0;
+    await using follower = writerOf({ isFollowing, onWarning });
+    const add = async (side: BackedUpCluster): Promise<void> => {
+      nowMs += DAY_MS;
+      if (random.next() < 0.5) await side.stock.put("tea", String(nowMs));
+      await using writer = new BackupWriter(side.backup, place, { onWarning }, clock);
+      const { point } = await (side === cluster && isFollowing ? follower : writer).add();
+      newest.set(side, point.timeMs);
+    };
+    const restored = async (atMs?: number) => (await Restore.open(place.name, { atMs })).point;
+    const prune = () => pruneBackups(place, { days: 0, daily: 0 }, clock);
+    await add(cluster);
+    await using copy = await BackedUpCluster.start({ shards: ["stock"] });
+    await (await Restore.open(place.name)).into(copy.backup);
+    await add(copy);
+    await prune();
+    expect((await restored())?.identity).toBe(copy.coordination.history);
+    expect(onWarning).not.toHaveBeenCalled();
+
+    for (let step = 0; step < 4; step++) {
+      await add(step === 0 || random.next() < 0.5 ? cluster : copy);
+      const times = [...newest.values()].map((timeMs) => new Date(timeMs).toISOString());
+      const both = new RegExp(`and its copy.*point: ${times[0]}.*point: ${times[1]}`);
+      const objects = await place.plain.list();
+      await expect(restored()).rejects.toThrow(both);
+      await expect(restored(nowMs + 1)).rejects.toThrow(both);
+      await expect(prune()).rejects.toThrow(both);
+      // A follower may add a consolidated part in the background.
+      expect(await place.plain.list()).toEqual(expect.arrayContaining([...objects]));
+      for (const [side, atMs] of newest) {
+        expect((await restored(atMs))?.identity).toBe(side.coordination.history);
+      }
+    }
+    expect(onWarning).toHaveBeenCalledWith(expect.stringContaining("and its copy"));
+    expect((await verifyBackups(place)).faults).toEqual([]);
   });
 });
 

@@ -9,6 +9,7 @@ import { type ArchivedPart, isFull, type Position, storeIdIn } from "./archived-
 import { Chains } from "./chains.ts";
 import { asFault, isEncrypted } from "./check-part.ts";
 import { newestRestorable, type PartStorage } from "./part-storage.ts";
+import { writerOf } from "./rivals.ts";
 
 /** The store to back up: a `KvClient`, or a `KvStateMachine` in the same process. */
 export interface BackupSource {
@@ -107,6 +108,8 @@ interface ArchiveEnd {
   newestMs: number;
   /** The ID of the store that wrote `last`, if it is known. */
   storeId: string | undefined;
+  /** The writer of the newest part of any history that has one. */
+  writer: string | undefined;
   readonly listedAtMs: number;
 }
 
@@ -166,11 +169,9 @@ export class PartWriter implements ArchiveWriter {
     return this.stop();
   }
 
-  async #add({
-    kind = "incremental",
-    newHistory,
-    onProgress,
-  }: CreateOptions): Promise<AddedBackup> {
+  async #add(options: CreateOptions): Promise<AddedBackup> {
+    const { kind = "incremental", newHistory, onProgress } = options;
+    const cached = this.#end;
     const end = await this.#currentEnd();
     // Keep the parts in order even if the clock was set back.
     const madeAtMs = Math.max(this.#clock.wallTime(), end.newestMs + 1);
@@ -181,15 +182,25 @@ export class PartWriter implements ArchiveWriter {
       await discard(exported.part);
       throw refusal;
     }
+    const writer = writerOf(exported.part);
+    // `rivalsIn` needs a part after each change of the writer, also from a store that is idle. Only
+    // a new listing dates it after all parts of the previous writer.
+    if (writer && end.writer && writer !== end.writer && (base || end === cached)) {
+      await discard(exported.part);
+      this.#end = undefined;
+      return this.#add({ ...options, kind: base ? "full" : kind });
+    }
     const position = { history, revision: exported.part.revision };
     let part: ArchivedPart | undefined;
     if (base && hasNothingNew(exported.part, end.last)) await discard(exported.part);
     else {
-      const placement = { history, madeAtMs, after: base?.mark, stateHash: exported.hashes?.end };
+      const stateHash = exported.hashes?.end;
+      const placement = { history, writer, madeAtMs, after: base?.mark, stateHash };
       // A failed upload may still have stored the object, which only a new listing shows.
       this.#end = undefined;
       part = await this.#storage.put(exported.part, placement, onProgress);
       end.storeId = part.storeId ?? (history === end.last?.history ? end.storeId : undefined);
+      end.writer = writer ?? end.writer;
       end.last = part;
       if (isFull(part)) end.lastFull = part;
       end.newestMs = madeAtMs;
@@ -290,7 +301,9 @@ export class PartWriter implements ArchiveWriter {
     const last = newestRestorable(parts, chains, this.#history) ?? newestRestorable(parts, chains);
     const lastFull = parts.findLast((part) => isFull(part) && part.history === last?.history);
     const storeId = last && storeIdIn(parts, last.history);
-    return (this.#end = { last, lastFull, storeId, newestMs: newest?.madeAtMs ?? 0, listedAtMs });
+    const writer = parts.findLast((part) => part.writer)?.writer;
+    const newestMs = newest?.madeAtMs ?? 0;
+    return (this.#end = { last, lastFull, storeId, writer, newestMs, listedAtMs });
   }
 
   #consolidateIfDue(end: ArchiveEnd): void {

@@ -37,6 +37,7 @@ import { locateBackup, type LocatedBackup, type PointInTime } from "./locate-bac
 import { PartStorage } from "./part-storage.ts";
 import { readChain, type RestoreReport } from "./read-chain.ts";
 import { prunable, type Retention } from "./retention.ts";
+import { requireNoRivals } from "./rivals.ts";
 import { type PositionFault, type VerifyOptions, verifyParts } from "./verify-parts.ts";
 
 /**
@@ -199,7 +200,8 @@ export class Archive {
    * Returns the state that `restore` would restore, and the parts that it would read.
    *
    * @throws {KvError} `not-found` or `compacted` if no backup covers the moment, `wrong-part` if a
-   *   required part is missing, or `invalid-option` if the moment is in several histories.
+   *   required part is missing, or `invalid-option` if the moment is in several histories, or if
+   *   a store and its copy both back up to the archive and the moment has no `history`.
    */
   async locate(moment: PointInTime = {}): Promise<LocatedBackup> {
     const checked = validate.options("locate", withoutLocation(moment), MOMENT_RULES);
@@ -266,14 +268,17 @@ export class Archive {
    * full parts that replace them, and throws `invalid-option` if it cannot, unless `verify` is false.
    *
    * With `dryRun: true`, it only returns them. If a part that a retained state needs is missing,
-   * nothing is removed from that history.
+   * nothing is removed from that history. It throws `invalid-option` if a store and its copy both
+   * back up to the archive.
    */
   async prune(
     options: Retention & { readonly dryRun?: boolean },
   ): Promise<readonly ArchivedPart[]> {
     const { dryRun = false, ...retention } = validate.options("prune", options, PRUNE_RULES);
     const { objects } = this.#storage;
-    const removed = await prunable(objects, await this.parts(), retention, this.#clock.wallTime());
+    const parts = await this.parts();
+    requireNoRivals(parts, "nothing was pruned");
+    const removed = await prunable(objects, parts, retention, this.#clock.wallTime());
     if (dryRun) return removed;
     // Newest first, so that an interruption never leaves a part without its predecessor.
     for (const { name } of removed.toReversed()) await objects.remove(name);

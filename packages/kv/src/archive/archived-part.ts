@@ -18,6 +18,11 @@ export interface ArchivedPart extends StoredObject {
   readonly store: string | undefined;
   /** The store's ID, or undefined if the store did not report one. */
   readonly storeId: string | undefined;
+  /**
+   * A hash of the store's own history, which distinguishes it from a restored copy with the same ID.
+   * Undefined if the store did not report one.
+   */
+  readonly writer: string | undefined;
   /** Same as `Position.history`. Parts written before histories had IDs have sixteen zeros. */
   readonly history: string;
   /**
@@ -45,7 +50,7 @@ export const LEGACY_HISTORY = "0000000000000000";
 
 /** An object's name encodes all of the part's metadata, so that listing needs no reads. */
 const NAME =
-  /^(?:([A-Za-z0-9._-]{1,64})_)?(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z_(\d+)-(\d+)_([0-9a-f]{16}|full)_([0-9a-f]{16})(?:_([0-9a-f]{16})_([0-9a-f]{16}|none)(?:_([0-9A-Za-z]{1,32}))?)?\.kv$/;
+  /^(?:([A-Za-z0-9._-]{1,64})_)?(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z_(\d+)-(\d+)_([0-9a-f]{16}|full)_([0-9a-f]{16})(?:_([0-9a-f]{16})_([0-9a-f]{16}|none)(?:_([0-9A-Za-z]{1,32})(?:_([0-9a-f]{12}))?)?)?\.kv$/;
 
 /** @throws {KvError} `corrupt` if the name would not be recognized in a listing. */
 export function nameOf(part: PartMetadata): string {
@@ -53,6 +58,7 @@ export function nameOf(part: PartMetadata): string {
   const time = new Date(part.madeAtMs).toISOString().replaceAll(/[-:]/g, "");
   const fields = [time, `${fromRevision}-${revision}`, after, mark, history, stateHash];
   if (part.storeId !== undefined) fields.push(part.storeId);
+  if (part.writer !== undefined) fields.push(part.writer);
   const name = `${store === undefined ? "" : `${store}_`}${fields.join("_")}.kv`;
   if (NAME.test(name)) return name;
   const message = `the store exported a part with invalid metadata: ${JSON.stringify(name)}`;
@@ -83,12 +89,13 @@ function parsePart({ name, bytes }: StoredObject): ArchivedPart | undefined {
   const match = NAME.exec(name);
   if (!match) return undefined;
   const [, store, year, month, day, hours, minutes, seconds, from, last, ...hashes] = match;
-  const [after, mark = "", history = LEGACY_HISTORY, stateHash, storeId] = hashes;
+  const [after, mark = "", history = LEGACY_HISTORY, stateHash, storeId, writer] = hashes;
   const madeAtMs = Date.parse(`${year}-${month}-${day}T${hours}:${minutes}:${seconds}Z`);
   if (Number.isNaN(madeAtMs)) return undefined;
   return {
     store,
     storeId,
+    writer,
     name,
     bytes,
     history,

@@ -3,6 +3,7 @@ import { KvError } from "../kv-error.ts";
 import { type ArchivedPart, isFull, type Position } from "./archived-part.ts";
 import { Chains } from "./chains.ts";
 import { firstRevisionOf } from "./check-part.ts";
+import { requireNoRivals } from "./rivals.ts";
 
 /** Selects the state to restore. The default is the newest. */
 export interface PointInTime {
@@ -43,6 +44,7 @@ export async function locateBackup(
   const eligible = parts.filter(({ madeAtMs }) => madeAtMs <= timeMs);
   const newest = eligible.at(-1);
   if (!newest) throw notFound(all, moment);
+  if (history === undefined) requireNoRivals(all, "set `history` to choose one");
   requireOneWriter(parts, eligible, timeMs);
   const chains = new Chains(eligible);
   const { revision = newest.revision } = moment;

@@ -27,7 +27,7 @@ export class PartStorage {
   /** Stores an exported part. The part is released even if this fails. */
   async put(
     part: BackupPart,
-    placement: Pick<PartMetadata, "history" | "madeAtMs" | "after" | "stateHash">,
+    placement: Pick<PartMetadata, "history" | "writer" | "madeAtMs" | "after" | "stateHash">,
     onProgress?: (bytes: number, about: number) => void,
   ): Promise<ArchivedPart> {
     const { fromRevision, revision, mark, storeId } = part;
@@ -81,8 +81,8 @@ export class PartStorage {
       const problem = `the parts up to ${last.name} do not add up to the state of the store`;
       throw new KvError("corrupt", `${problem}; make a full backup`);
     }
-    const { madeAtMs } = last;
-    const placement = { history: last.history, madeAtMs, after: undefined, stateHash };
+    const { writer, madeAtMs } = last;
+    const placement = { history: last.history, writer, madeAtMs, after: undefined, stateHash };
     return this.put(exportBackup(store, 0, store.storeId), placement);
   }
 }

@@ -17,6 +17,8 @@ import { type StateHashes, stateHashesOf } from "./live-hash.ts";
 export interface BackupPart extends AsyncIterable<Uint8Array> {
   /** The store's ID. Undefined from a node of 0.3.0, or a `KvStateMachine` that was not restored. */
   readonly storeId?: string | undefined;
+  /** Same as `ExtendedKvClient.history`. Undefined from a node of 0.3.0 or a `KvStateMachine`. */
+  readonly history?: string | undefined;
   /** Whether the exporting node encrypts its files. The part itself is not encrypted. */
   readonly isStoreEncrypted?: boolean | undefined;
   /** The first revision in the part, or 0 if it contains the whole store. */

@@ -24,7 +24,7 @@ export type ExportResponse =
       BackupPart,
       "fromRevision" | "revision" | "aboutBytes" | "mark" | "after"
     >)
-  | ({ readonly kind: "store" } & Pick<BackupPart, "storeId" | "isStoreEncrypted">)
+  | ({ readonly kind: "store" } & Pick<BackupPart, "storeId" | "history" | "isStoreEncrypted">)
   | { readonly kind: "hashing" }
   | ({ readonly kind: "hashes" } & StateHashes)
   /** This node cannot serve a linearizable read now. Another node may. */
@@ -71,6 +71,7 @@ export function encodeExportResponse(response: ExportResponse): Uint8Array {
       writer.byteString(response.end ?? "");
     } else if (response.kind === "store") {
       writer.byteString(response.storeId ?? "");
+      writer.byteString(response.history ?? "");
       writer.byte(response.isStoreEncrypted ? 1 : 0);
     } else if (response.kind === "refused") {
       writer.byte(COMMAND_ERROR_CODES.indexOf(response.code));
@@ -103,6 +104,7 @@ function readResponse(reader: ByteReader): ExportResponse {
       return {
         kind,
         storeId: optionalString(reader),
+        history: optionalString(reader),
         isStoreEncrypted: reader.oneOf([false, true]),
       };
     case "hashing":

@@ -5,7 +5,7 @@ import type { Transport, TransportStream, Unsubscribe } from "@quorate/transport
 import { commandErrorCode, KvError } from "../kv-error.ts";
 import type { KvStateMachine } from "../kv-state-machine.ts";
 import { addFrame, readFrames } from "../protocol/frames.ts";
-import { identityOf, storeIdOf } from "../protocol/store-identity.ts";
+import { historyOf, identityOf, storeIdOf } from "../protocol/store-identity.ts";
 import { exportsOf, exportsWithoutIdOf } from "../protocol/store-protocol.ts";
 import type { BackupPart } from "./export-backup.ts";
 import {
@@ -53,8 +53,10 @@ async function exportPart(
   try {
     const exported = (): BackupPart => {
       if (!describesStore) return log.machine.exportAs(undefined, fromRevision);
-      const part = log.machine.exportAs(storeIdOf(identityOf(log)), fromRevision);
-      return { ...part, isStoreEncrypted: log.isEncrypted ?? false };
+      const identity = identityOf(log);
+      const part = log.machine.exportAs(storeIdOf(identity), fromRevision);
+      const history = identity && historyOf(identity);
+      return { ...part, history, isStoreEncrypted: log.isEncrypted ?? false };
     };
     return (await log.read(exported, { timeoutMs })).value;
   } catch (error) {

@@ -125,7 +125,7 @@ export class ClientExports {
         throw new TransportError("stream-reset", `${node} ended the stream too early`);
       };
       let reply = decodeExportResponse(await next());
-      let extras: Pick<BackupPart, "storeId" | "isStoreEncrypted" | "stateHashes"> = {};
+      let extras: Pick<BackupPart, "storeId" | "history" | "isStoreEncrypted" | "stateHashes"> = {};
       while (reply.kind === "hashing" || reply.kind === "hashes" || reply.kind === "store") {
         if (reply.kind === "store") extras = { ...extras, ...reply };
         if (reply.kind === "hashes") {

@@ -1,5 +1,5 @@
 import { Listeners } from "@quorate/runtime/internal";
-import { type StoreIdentity, storeIdOf } from "../protocol/store-identity.ts";
+import { historyOf, type StoreIdentity, storeIdOf } from "../protocol/store-identity.ts";
 
 /** Whether two values of `history` are the same, whose log may have got its first ID in between. */
 export function isSameHistory(earlier: string, later: string): boolean {
@@ -51,7 +51,7 @@ export class StoreTracker {
     const isOtherEra = this.#era !== undefined && era !== this.#era;
     this.#clusterId = clusterId;
     this.#era = era;
-    this.#history = `${clusterId}/${era}`;
+    this.#history = historyOf(identity);
     if (!isOtherCluster && !isOtherEra) return;
     this.#generation++;
     this.#replaced.emit();

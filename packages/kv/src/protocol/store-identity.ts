@@ -32,6 +32,11 @@ export function storeIdOf(identity: StoreIdentity | undefined): string | undefin
   return identity?.restoredId ?? (identity?.clusterId.split("-")[0] || undefined);
 }
 
+/** Returns `ExtendedKvClient.history`. */
+export function historyOf({ clusterId, era }: StoreIdentity): string {
+  return `${clusterId}/${era}`;
+}
+
 export function writeIdentity(writer: ByteWriter, store: StoreIdentity): void {
   // The clients of 0.3.0 accept no further field, and treat this one as opaque.
   writer.bytes(store.restoredId ? `${store.clusterId}\n${store.restoredId}` : store.clusterId);

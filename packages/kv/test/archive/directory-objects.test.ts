@@ -1,9 +1,17 @@
 import { generateKeyPairSync } from "node:crypto";
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { EncryptedFileSystem, rsaKeys } from "@quorate/encryption";
-import { systemFileSystem } from "@quorate/runtime";
+import { FileSystemError, systemFileSystem } from "@quorate/runtime";
 import { afterAll, describe, expect, it, vi } from "vitest";
 import { directoryObjects } from "../../src/archive/index.ts";
 import { itIsAnObjectStore } from "./object-store-contract.ts";
@@ -30,6 +38,23 @@ describe("a directory", () => {
     await expect(objects.put("a", broken())).rejects.toThrow("the source is gone");
     expect(readdirSync(location)).toEqual(["a"]);
     expect(readFileSync(join(location, "a"), "utf8")).toBe("old");
+  });
+
+  it("frees the leftovers of killed backups when the disk is full, and only then", async () => {
+    const root = join(directory, "full");
+    mkdirSync(root);
+    const killed = "20270101T000000.000Z_0-9_full_0123456789abcdef.kv.unfinished";
+    for (const name of [killed, "foreign.unfinished"]) writeFileSync(join(root, name), "half");
+    await directoryObjects(root).put("a", once(Buffer.from("abc")));
+    expect(readdirSync(root)).toEqual([killed, "a", "foreign.unfinished"]);
+    const open: typeof systemFileSystem.open = async (path, options) => {
+      if (readdirSync(root).length >= 3) throw new FileSystemError("no-space", path, "disk full");
+      return systemFileSystem.open(path, options);
+    };
+    const objects = directoryObjects(root, { fileSystem: { ...systemFileSystem, open } });
+    await expect(objects.put("b", once(Buffer.from("abc")))).rejects.toThrow("disk full");
+    await objects.put("c", once(Buffer.from("abc")));
+    expect(readdirSync(root)).toEqual(["a", "c", "foreign.unfinished"]);
   });
 
   it("ignores subdirectories, also through another file system", async () => {

@@ -4,10 +4,12 @@ import {
   type ArchivedPart,
   type ArchiveWriter,
   type BackupKind,
+  type BackupSource,
   type CreatedBackup,
   type Position,
   type StoredObject,
 } from "@quorate/kv/archive";
+import { writerOf } from "@quorate/kv/internal";
 import type { ChainEnd } from "@quorate/message-queue/backup/internal";
 import { type Clock, systemClock } from "@quorate/runtime";
 import { isProgrammingError, messageOf } from "@quorate/runtime/options/internal";
@@ -32,6 +34,7 @@ import {
   unlessBroken,
   writeManifest,
 } from "./restore-point.ts";
+import { describeRivals } from "./rival-clusters.ts";
 
 export interface WriterOptions {
   /** @default "incremental" */
@@ -43,7 +46,10 @@ export interface WriterOptions {
   readonly onProgress?: (name: string, bytes: number, about: number) => void;
   /** Called when a consolidation fails in the background. */
   readonly onFailure?: (error: unknown) => void;
-  /** Called when a clock is wrong, an earlier part is corrupt, or the key has changed. */
+  /**
+   * Called when a clock is wrong, an earlier part is corrupt, the key has changed, or a copy of
+   * the cluster backs up to the same place.
+   */
   readonly onWarning?: (message: string) => void;
 }
 
@@ -225,6 +231,8 @@ export class BackupWriter implements AsyncDisposable {
     // A corrupt manifest or an incomplete chain is not extended: a full part is written instead.
     this.#last = newest && (await unlessBroken(() => readManifest(this.#place.plain, newest.name)));
     if (this.#kind !== "full") await this.#checkChains(catalog, storeParts, newestPart);
+    const rivals = await describeRivals(this.#place, catalog);
+    if (rivals) this.#options.onWarning?.(`No backup will be pruned, because ${rivals}.`);
     if (catalog.startMs === Infinity) {
       const startMs = Math.max(loadedAtMs, (newestPart?.madeAtMs ?? 0) + 1);
       await this.#place.plain.put(startName(startMs), (async function* () {})());
@@ -232,6 +240,9 @@ export class BackupWriter implements AsyncDisposable {
     this.#newestMs = Math.max(this.#newestMs, newest?.timeMs ?? 0, newestPart?.madeAtMs ?? 0);
     const known = new Map(this.#chains);
     this.#chains.clear();
+    // Another cluster has written last. New writers list its parts, and so answer with their own.
+    const own = writerOf({ storeId: newestPart?.storeId, history: this.#identity });
+    if (newestPart?.writer && newestPart.writer !== own) await this.stop();
     this.#identity = this.#last?.identity;
     for (const [name, saved] of Object.entries(this.#last?.sections ?? {})) {
       const parts = await unlessBroken(async () => catalog.chainTo(saved.part));
@@ -361,7 +372,7 @@ export class BackupWriter implements AsyncDisposable {
     );
     const writer =
       this.#writers.get(name) ??
-      archive.writer(this.#cluster.store(name), {
+      archive.writer(this.#sourceOf(name), {
         ...(!isFollowing && { consolidateEveryMs: Infinity }),
         ...(onFailure && { onFailure }),
       });
@@ -398,6 +409,17 @@ export class BackupWriter implements AsyncDisposable {
     const isReplaced =
       created.fullSince === "forgotten" && identity !== (this.#last?.identity ?? identity);
     return { ...created, atCut, ...(isReplaced && { fullSince: "another-store" }) };
+  }
+
+  /** The parts of all stores get the cluster's history, so that they have the same writer. */
+  #sourceOf(name: string): BackupSource {
+    const store = this.#cluster.store(name);
+    return {
+      exportFrom: async (revision) => ({
+        ...(await store.exportFrom(revision)),
+        history: this.#identity,
+      }),
+    };
   }
 
   /** While following, a section that fails or is slow must not delay the others' backups. */

@@ -6,6 +6,7 @@ import { Catalog, type DatedObject, type StoredManifest } from "./catalog.ts";
 import { isoTime } from "./output.ts";
 import { findOtherKey, isMissingKeys, NO_KEY, type Place } from "./place.ts";
 import { readManifest } from "./restore-point.ts";
+import { describeRivals } from "./rival-clusters.ts";
 import { checkSectionPart } from "./verify-backups.ts";
 
 export interface PruneOptions {
@@ -35,8 +36,8 @@ const CONCURRENT_READS = 16;
  * Removes the restore points that the retention policy does not need, and then the parts that no
  * other restore point needs. An interruption therefore leaves no manifest without its parts.
  *
- * @throws {ClusterError} `bad-input` if a retained restore point is broken, and
- *   `invalid-option` if the newest one needs keys. Nothing was removed.
+ * @throws {ClusterError} `bad-input` if a retained restore point is broken or two clusters use the
+ *   place, and `invalid-option` if the newest one needs keys. Nothing was removed.
  */
 export async function pruneBackups(
   place: Place,
@@ -46,6 +47,8 @@ export async function pruneBackups(
   const nowMs = clock.wallTime();
   const objects = place.plain;
   const catalog = await Catalog.of(place.hasKeys ? place.reading : objects);
+  const rivals = await describeRivals(place, catalog);
+  if (rivals) throw new ClusterError("bad-input", `nothing was removed, because ${rivals}`);
   // This also fails a job at its first run, while it has nothing to remove yet.
   const unread = verify && !place.hasKeys ? await catalog.newestFullParts() : [];
   if (await findOtherKey(place, unread, NO_KEY)) throw missingKeys();

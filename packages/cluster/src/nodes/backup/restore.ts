@@ -24,6 +24,7 @@ import {
 } from "./output.ts";
 import { openPlace, type Place } from "./place.ts";
 import { readManifest, type RestorePoint } from "./restore-point.ts";
+import { describeRivals } from "./rival-clusters.ts";
 import { checkSectionPart, noBackups } from "./verify-backups.ts";
 
 /** Selects the backup to restore. */
@@ -61,7 +62,8 @@ export class Restore {
 
   /**
    * @param location A directory, or `s3://BUCKET/PREFIX`.
-   * @throws {ClusterError} `invalid-option`; `bad-input` if there is no such backup.
+   * @throws {ClusterError} `invalid-option`; `bad-input` if there is no such backup, or if two
+   *   clusters use the place and `atMs` is not the exact time of a restore point.
    */
   static open(location: string, options?: RestoreOptions): Promise<Restore> {
     return withClusterErrors(async () => {
@@ -72,6 +74,8 @@ export class Restore {
       const untilMs = atMs ?? Infinity;
       const manifest = manifestAt(catalog.manifests, untilMs);
       if (manifest) {
+        const rivals = manifest.madeAtMs !== atMs && (await describeRivals(place, catalog));
+        if (rivals) throw new ClusterError("bad-input", rivals);
         const point = await readManifest(place.plain, manifest.name);
         return new Restore(place, catalog, new Map(Object.entries(point.stores)), point);
       }
