@@ -146,7 +146,7 @@ export class FileListing {
           file.logs.length > 0 ||
           (file.entry.modifiedAtMs ?? Infinity) >= sinceMs,
       );
-    return new Map(this.#withoutLinks(files).map((file) => [file.name, file]));
+    return new Map((await this.#withoutLinks(files)).map((file) => [file.name, file]));
   }
 
   /** Returns the subdirectories that are left out by default, and have entries that would match. */
@@ -179,12 +179,17 @@ export class FileListing {
   }
 
   /** An unselected link is no file of its own, and a selected one only if its target is not read. */
-  #withoutLinks(files: readonly ListedFile[]): readonly ListedFile[] {
-    const selected = files.filter((file) => file.isSelected);
+  async #withoutLinks(files: readonly ListedFile[]): Promise<readonly ListedFile[]> {
+    const selected: ListedFile[] = [];
+    for (const file of files.filter(({ isSelected }) => isSelected)) {
+      // A target that is being rotated may be missing from the listing.
+      if (file.entry.target === undefined || !(await this.isWanted(realNameOf(file))))
+        selected.push(file);
+    }
     const distinct = new Set(
-      withoutRepeatedLinks(selected, ({ name, entry: { target } }) => ({
-        realPath: target === undefined ? name : posix.join(posix.dirname(name), target),
-        isLink: target !== undefined,
+      withoutRepeatedLinks(selected, (file) => ({
+        realPath: realNameOf(file),
+        isLink: file.entry.target !== undefined,
       })),
     );
     const isSkipped = (file: ListedFile): boolean =>
@@ -273,6 +278,10 @@ export async function wouldRead(options: ListingOptions, path: string): Promise<
   const parts = name.split(sep);
   const isBelow = parts.slice(0, -1).every((part) => isEntered(options, part));
   return isBelow && !isAbsolute(name) && isSelected(options, parts.join("/"));
+}
+
+function realNameOf({ name, entry: { target } }: ListedFile): string {
+  return target === undefined ? name : posix.join(posix.dirname(name), target);
 }
 
 function isEntered({ recursive }: ListingOptions, directory: string): boolean {

@@ -89,7 +89,11 @@ export class FileScan {
     for (const { name, start, isCompressed, continues } of seen.values())
       if (isCompressed && continues.length > 0) archived.set(start.sum?.crc32, name);
     for (const file of seen.values()) {
-      const isInPlace = file.continues.includes(looseByName.get(file.name)?.split ?? "");
+      const own = looseByName.get(file.name);
+      const isInPlace =
+        own &&
+        file.continues.includes(own.split) &&
+        own.position.createdAtMs === file.entry.createdAtMs;
       // An archive is rotated on without the copy that was extracted from it.
       const archive = file.isCompressed ? undefined : archived.get(file.start.sum?.crc32);
       const isRelated = archive && listed.get(archive)!.logs.some((log) => file.logs.includes(log));

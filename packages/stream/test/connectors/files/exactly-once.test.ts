@@ -6,7 +6,8 @@ import type { Batch } from "../../../src/index.ts";
 import { RotatingLog } from "./rotating-log.ts";
 import { SimulatedDisk } from "./simulated-disk.ts";
 
-const FIRST_SEED = Number(process.env["QUORATE_SEED"] ?? 0) % 1e9 || 0;
+/** `QUORATE_SEED` applies together with `QUORATE_RUNS`. */
+const FIRST_SEED = process.env["QUORATE_RUNS"] ? Number(process.env["QUORATE_SEED"] ?? 0) : 0;
 const RUNS = Number(process.env["QUORATE_RUNS"] ?? 40);
 
 const SELECTIONS = {
