@@ -22,7 +22,7 @@ const mainFunctions = [
   ["createTcpTransport", "transport", "tcp/tcp-transport.ts"],
   ["defineJob", "mapreduce", "job/define-job.ts"],
   ["runJob", "mapreduce", "executors/run-job.ts"],
-  ["createPipeline", "stream", "pipeline.ts"],
+  ["createPipeline", "stream", "api/pipeline.ts"],
 ].map(([name, owner, file]) => {
   const path = join(ROOT, "packages", owner, "src", file);
   const comment = new RegExp(`^/\\*\\*\\n((?: \\*.*\\n)+) \\*/\\nexport function ${name}\\b`, "m");

@@ -1,4 +1,4 @@
-import { cp, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -43,6 +43,8 @@ describe("the linter's rules for packages/*/src/core", () => {
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), "quorate-pure-cores-"));
     await cp(join(ROOT, ".oxlintrc.json"), join(directory, ".oxlintrc.json"));
+    // The configuration names its plugin by a relative path.
+    await symlink(join(ROOT, "tools"), join(directory, "tools"));
     await writeFile(join(directory, "tsconfig.json"), "{}");
   });
 

@@ -4,7 +4,7 @@ import { is, type OptionRules, secret } from "@quorate/runtime/options/internal"
 import { bucketIn, parseLocation } from "@quorate/runtime/s3/internal";
 import { KvError, validate } from "../kv-error.ts";
 import { directoryObjects } from "./directory-objects.ts";
-import { loadSdk } from "./s3-objects.ts";
+import { loadSdk } from "./load-sdk.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -4,7 +4,6 @@ import { is, type OptionRules, required, secret } from "@quorate/runtime/options
 import {
   type BucketOptions,
   isPathStyle,
-  type LoadSdk,
   OPTION_ADVICE,
   S3_ADDRESSING,
   S3_BUCKET,
@@ -12,6 +11,7 @@ import {
 } from "@quorate/runtime/s3/internal";
 import { ENVIRONMENT_RULES } from "../environment-rules.ts";
 import { KvError, validate } from "../kv-error.ts";
+import { loadSdk } from "./load-sdk.ts";
 
 /** The credentials that sign requests. */
 export interface S3Credentials {
@@ -116,12 +116,3 @@ export function s3Objects(options: S3Options, dependencies: S3Dependencies = {})
   });
   return bucketObjects(configure, { ...checked, ...injected }, KvError);
 }
-
-export const loadSdk: LoadSdk = async () => {
-  // Bundlers accept a missing optional dependency only inside `try`.
-  try {
-    return await import("@aws-sdk/client-s3");
-  } catch (cause) {
-    throw new Error("cannot load @aws-sdk/client-s3", { cause });
-  }
-};

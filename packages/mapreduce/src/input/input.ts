@@ -1,7 +1,7 @@
 import type { JsonOptions, LargeIntegers, NumberFormat } from "@quorate/records";
 import type { RecordBatch as Lines } from "@quorate/records/internal";
 import type { FileIdentity } from "../disk/disk.ts";
-import type { ObjectVersion } from "../s3/s3-file.ts";
+import type { ObjectVersion } from "../s3/object-version.ts";
 
 /**
  * A source of records. Every worker creates its own copy by loading the job's module, so an input

@@ -3,7 +3,7 @@ import type { FileTree } from "../disk/disk.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { bucketNamed, s3PathOf } from "./buckets.ts";
 import { BucketListing } from "./listing.ts";
-import type { ObjectVersion } from "./s3-file.ts";
+import type { ObjectVersion } from "./object-version.ts";
 
 /** The objects that some `s3://` paths may match, as they were listed. Paths are whole URLs. */
 export class S3Disk implements FileTree {

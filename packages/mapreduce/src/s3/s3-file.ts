@@ -3,6 +3,7 @@ import { sharedSignal } from "@quorate/runtime/internal";
 import type { ClosableFile } from "../disk/opened-file.ts";
 import { blockingRead } from "./blocking-read.ts";
 import { bucketNamed, type S3Path } from "./buckets.ts";
+import type { ObjectVersion } from "./object-version.ts";
 import { readRange, streamRange } from "./read-range.ts";
 
 /** Every split reads the start of its file to detect the format, and most stop within this size. */
@@ -14,12 +15,6 @@ const TAIL_BYTES = 64 * 1_024;
  * head, and the bytes around its own first record.
  */
 const MAX_BLOCKS = 2;
-
-/** Identifies the content of an object, as it was listed. */
-export interface ObjectVersion {
-  readonly bytes: number;
-  readonly etag: string;
-}
 
 interface Block {
   readonly start: number;
