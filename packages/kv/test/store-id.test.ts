@@ -88,13 +88,20 @@ describe("a store", () => {
     expect(restored.storeId).toBe(kv.storeId);
   });
 
-  it("keeps its ID and era in snapshots, and advances once per era", async () => {
-    const [machine, copy] = [new KvStateMachine(), new KvStateMachine()];
-    run(machine, { kind: "advance-revision", revision: 50, storeId: "shop", era: 7 });
-    await copy.restore(machine.snapshot());
-    run(copy, { kind: "advance-revision", revision: 90, era: 7 });
-    expect([copy.restoredId, copy.era, copy.revision]).toEqual(["shop", 7, 50]);
-  });
+  it.each([
+    { history: "restored and recovered", storeId: "shop", era: 7, revision: 50 },
+    { history: "recovered", storeId: undefined, era: 7, revision: 50 },
+    { history: "restored", storeId: "shop", era: 0, revision: 90 },
+  ])(
+    "that was $history keeps its ID and era in snapshots, and advances once per era",
+    async ({ storeId, era, revision }) => {
+      const [machine, copy] = [new KvStateMachine(), new KvStateMachine()];
+      run(machine, { kind: "advance-revision", revision: 50, storeId, era });
+      await copy.restore(machine.snapshot());
+      run(copy, { kind: "advance-revision", revision: 90, era: 7 });
+      expect([copy.restoredId, copy.era, copy.revision]).toEqual([storeId, 7, revision]);
+    },
+  );
 
   it("issues no revision again after it was recovered from a survivor that was behind", async () => {
     const directory = await scratch();

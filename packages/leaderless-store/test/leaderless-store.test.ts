@@ -218,6 +218,21 @@ describe("durability", () => {
     }
   });
 
+  it("a new cluster ID is on its creator's disk before any peer learns it", async () => {
+    store = new VirtualStore();
+    for (const name of ["n1", "n2"]) await store.start(name);
+    await sync();
+    const disk = Promise.withResolvers<void>();
+    store.disks.get("n1").onOperation = () => disk.promise;
+    await store.start("n3");
+    const reportedId = async () => decode(await request({ kind: "status" })).clusterId;
+    await sync();
+    expect(await reportedId()).toBeUndefined();
+    disk.resolve();
+    await sync();
+    expect(await reportedId()).toBeGreaterThan(0);
+  });
+
   it("a failed disk is reported once, and the node stops responding", async () => {
     const onFailure = vi.fn<() => void>();
     await restart("n1", { onFailure });

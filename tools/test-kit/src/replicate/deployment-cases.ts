@@ -99,6 +99,21 @@ export function deploymentCases(consensus: Consensus): void {
     expect([...codes]).toEqual([]);
   });
 
+  test("an upgraded node fails the probe until its trial migration has passed", async () => {
+    const { startAll, start, clock } = createLab(consensus);
+    await startAll();
+    const probes: boolean[] = [];
+    const probe = (): number => probes.push(a.health().isCaughtUp);
+    const migrate = (state: object): object => {
+      probe();
+      return { stock: state };
+    };
+    const a: Node = await start(A, { ...second, migrate });
+    await clock.advance(2_000);
+    probe();
+    expect(probes).toEqual([false, true]);
+  });
+
   test("ready() waits for a deployment, and so does a call once a majority has started", async () => {
     const { startAll, start, done } = createLab(consensus);
     await startAll();

@@ -76,6 +76,26 @@ export function scheduledBackupCases(consensus: Consensus): void {
     expect([problemsOf(nodes), await soups()]).toEqual(["", [998]]);
   });
 
+  test("a leader whose listing outlasts another's term writes no older state after that one's backup", async () => {
+    const { startAll, done, clock, soups, disks } = createBackupLab(consensus);
+    const [a] = await startAll(SCHEDULED);
+    await done(a.transferLeadership(A));
+    await done(a.actions.buy(1));
+    await clock.advance(2 * INTERVAL_MS);
+    const disk = disks.get(A)!;
+    const list = disk.list.bind(disk);
+    const mount = Promise.withResolvers<void>();
+    disk.list = (path) => (path === TO ? mount.promise.then(() => list(path)) : list(path));
+    await clock.advance(2 * INTERVAL_MS);
+    await done(a.transferLeadership(B));
+    await done(a.actions.buy(1));
+    await clock.advance(2 * INTERVAL_MS);
+    await done(a.transferLeadership(A));
+    mount.resolve();
+    await clock.advance(2 * INTERVAL_MS);
+    expect(await soups()).toEqual([999, 998]);
+  });
+
   test("a backup that the disk has corrupted is not published", async () => {
     const { startAll, done, clock, names, shared } = createBackupLab(consensus);
     const open = shared.open.bind(shared);
