@@ -223,6 +223,36 @@ describe.each(["synod", "register"])("the admission of a %s node", (kind) => {
     expect(ids.slice(NAMES.length)).toEqual([1, 1, 1]);
   });
 
+  it.runIf(kind === "register")(
+    "members that joined at different times create one cluster ID, and accept a wiped one",
+    async () => {
+      const { start, stop, voters, node, disks, clock } = createCluster();
+      const members = ["a", "b", "d"];
+      await start([...NAMES, "d"]);
+      await clock.until(node("a").changeMembers(members));
+      await stop([...NAMES, "d"]);
+      /** Only the initial members know the removed one, whose storage ID is the lowest. */
+      async function prepare(storage) {
+        const { identity } = await storage.load();
+        const peers = new Map(identity.admission.peers);
+        if (identity.node !== "d") peers.set("c", 1);
+        const admission = { ...identity.admission, peers, clusterId: undefined };
+        await storage.saveIdentity({ ...identity, admission });
+        await storage.close();
+      }
+      await start(members, { prepare });
+      await voters();
+      disks.delete("b");
+      await start(["b"], { members });
+      await voters();
+      for (const name of members)
+        expect(node(name).explain().join()).not.toMatch(/another cluster/);
+      expect(await clock.until(node("d").changeMembers(members))).toMatchObject({
+        kind: "committed",
+      });
+    },
+  );
+
   it("the first write after a restart needs no retransmission", async () => {
     const { start, voters, canWrite } = createCluster();
     await start(NAMES);

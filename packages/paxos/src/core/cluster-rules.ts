@@ -36,9 +36,8 @@ export function withClusterId(identity: Identity, clusterId: number | undefined)
   return { ...identity, admission: { ...admission, clusterId } };
 }
 
-/** Creates the ID, unless there is one. For a voter to which all other acceptors have responded. */
-export function ensureClusterId(identity: Identity): Identity {
+/** Creates the ID. For a voter without one to which all other acceptors have responded. */
+export function withNewClusterId(identity: Identity): Identity {
   const { storageId, admission } = identity;
-  if (admission?.clusterId !== undefined) return identity;
   return withClusterId(identity, Math.min(storageId, ...(admission?.peers.values() ?? [])));
 }

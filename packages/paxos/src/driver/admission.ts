@@ -8,7 +8,7 @@ import {
   type Testimony,
   withPeer,
 } from "../core/admission-rules.ts";
-import { ensureClusterId, type Greeter, isForeign, withClusterId } from "../core/cluster-rules.ts";
+import { type Greeter, isForeign, withClusterId, withNewClusterId } from "../core/cluster-rules.ts";
 import type { Identity } from "../core/identity.ts";
 import type { QuorumSystem } from "../core/quorum/quorum-system.ts";
 import { PaxosError } from "../paxos-error.ts";
@@ -244,7 +244,13 @@ export class Admission {
     if (isInitial(this.#identity.node)) {
       this.#save(decideVote(this.#identity, this.#responses, quorums()));
     }
-    if (votes() && this.#silent.length === 0) this.#save(ensureClusterId(this.#identity));
+    if (!votes() || this.#silent.length > 0 || this.#clusterId !== undefined) return;
+    this.#save(withNewClusterId(this.#identity));
+    // An acceptor that joined later knows other storage IDs, so the results must be compared.
+    const { nodes } = quorums();
+    if (nodes.every(isInitial)) return;
+    for (const peer of nodes)
+      if (peer !== this.#identity.node) this.#greet(peer, 0, "abstains", true);
   }
 
   /** The core need not wait for the write, because its promises are written after it. */
