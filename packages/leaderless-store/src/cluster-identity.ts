@@ -1,5 +1,6 @@
 import { integerBetween, type Random } from "@quorate/runtime";
 import { majorityOf } from "./core/recovery.ts";
+import { isEmpty } from "./core/seen.ts";
 import { LeaderlessError } from "./leaderless-error.ts";
 import type { Origin } from "./protocol.ts";
 import type { StoredReplica } from "./stored-replica.ts";
@@ -61,6 +62,8 @@ export class ClusterIdentity {
   createIfDue(): void {
     const { nodeId, stored, random, peers, created } = this.#dependencies;
     if (stored.clusterId !== undefined) return;
+    // An empty node that is alone has no data to keep apart, and may still discover its peers.
+    if (peers().length === 0 && isEmpty(stored.replica.seen)) return;
     // While the nodes have different lists, two of them could be the first.
     const { nodes } = this.origin;
     if (!peers().every((peer) => nodeId < peer && this.#reports.get(peer)?.nodes === nodes)) return;

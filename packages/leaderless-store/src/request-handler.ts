@@ -65,6 +65,8 @@ export class RequestHandler {
     // The sender of a request from another store learns that from the origin of the response.
     const isAccepted = this.#identity.accepts(from, parseOrigin(fields));
     const response = isAccepted ? await this.#respond(from, request) : {};
+    // A node that is alone gets its ID with its first write.
+    if (request.kind === "write" || request.kind === "take") this.#identity.createIfDue();
     return encode(
       { ...response, ...this.#identity.origin },
       "deflate" in request && request.deflate,

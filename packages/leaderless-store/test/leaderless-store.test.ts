@@ -380,6 +380,18 @@ describe("a node with an empty disk", () => {
     expect(NODES.map((name) => nodeOf(name).isRecovering)).toEqual([false, false, false]);
   });
 
+  it("forms one store with nodes that listed only themselves before the first write", async () => {
+    store = new VirtualStore();
+    let isDiscovered = false;
+    for (const name of NODES)
+      await store.start(name, { nodes: () => (isDiscovered ? NODES : [name]) });
+    await sync();
+    isDiscovered = true;
+    await sync();
+    expect(await put("n1", "cart", "soup", { copies: 3 })).toMatchObject({ kind: "written" });
+    expect((await get("n2", "cart")).texts).toEqual(["soup"]);
+  });
+
   it("waits for the only node with data when a store grows from one node to three", async () => {
     store = new VirtualStore();
     await store.start("n1", { nodes: ["n1"] });
