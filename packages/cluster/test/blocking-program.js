@@ -38,6 +38,28 @@ async function serveFrozenStream() {
   void fetch(`http://127.0.0.1:${port}`);
 }
 
+/** Returns a flag that the debugger sets when it ends a pause. */
+async function attachDebugger() {
+  const flag = new Int32Array(new SharedArrayBuffer(4));
+  const thread = new Worker(
+    `const session = new (require("node:inspector").Session)();
+    const { parentPort, workerData } = require("node:worker_threads");
+    const alive = setInterval(() => {}, 1000);
+    session.connectToMainThread();
+    session.on("Debugger.paused", () => setTimeout(() => {
+      Atomics.store(workerData, 0, 1);
+      session.disconnect();
+      clearInterval(alive);
+    }, ${3 * LIMIT_MS}));
+    session.post("Debugger.enable", () => parentPort.postMessage("attached"));`,
+    { eval: true, execArgv: [], workerData: flag },
+  );
+  await once(thread, "message");
+  return flag;
+}
+
+// Attaching blocks the event loop, for longer than the limit on a busy machine.
+const isResumed = how === "debugged" && (await attachDebugger());
 if (how === "streams a response") await serveFrozenStream();
 startWatchdog({ id: "w1", maxBlockedMs: LIMIT_MS, kills: how !== "warns", warn: console.log });
 if (how === "spins") spin();
@@ -59,21 +81,6 @@ if (how === "sleeps") {
   });
 }
 if (how === "debugged") {
-  const isResumed = new Int32Array(new SharedArrayBuffer(4));
-  const thread = new Worker(
-    `const session = new (require("node:inspector").Session)();
-    const { parentPort, workerData } = require("node:worker_threads");
-    const alive = setInterval(() => {}, 1000);
-    session.connectToMainThread();
-    session.on("Debugger.paused", () => setTimeout(() => {
-      Atomics.store(workerData, 0, 1);
-      session.disconnect();
-      clearInterval(alive);
-    }, ${3 * LIMIT_MS}));
-    session.post("Debugger.enable", () => parentPort.postMessage("attached"));`,
-    { eval: true, execArgv: [], workerData: isResumed },
-  );
-  await once(thread, "message");
   // oxlint-disable-next-line no-debugger
   debugger;
   if (Atomics.load(isResumed, 0) === 0) console.log("the breakpoint did not hold");
