@@ -1,7 +1,7 @@
 /** The rules by which jobs and streams select the files of a directory. */
 import { type ByteSource, readUpTo } from "./byte-source.ts";
 import { RecordsError } from "./records-error.ts";
-import { unpackedFile } from "./unpack.ts";
+import { compressionOf, unpacked } from "./unpack.ts";
 
 /**
  * Whether a directory listing should skip a file, as Hadoop and Spark do: `.staging`, `_SUCCESS`.
@@ -39,31 +39,35 @@ export function uncompressedName(name: string): string {
 
 /** Two files that agree in this much text count as equal. */
 const COMPARED_BYTES = 2 ** 20;
+const MAGIC_BYTES = 4;
 
 /**
  * Compares the decompressed text of two files, one of which may be a copy of the other. `"shorter"`
  * means that the second starts with all of the first, as while a copy is being written.
- * `"unreadable"` means that the compressed data of one is corrupt, or is unfinished zstd.
  */
 export async function compareTexts(
-  firstFile: ByteSource,
-  secondFile: ByteSource,
-): Promise<"equal" | "shorter" | "longer" | "different" | "unreadable"> {
-  const first = await textStart(firstFile);
-  const second = await textStart(secondFile);
-  if (!first || !second) return "unreadable";
+  openFirst: () => ByteSource,
+  openSecond: () => ByteSource,
+): Promise<"equal" | "shorter" | "longer" | "different"> {
+  const first = await textStart(openFirst, COMPARED_BYTES);
+  const second = await textStart(openSecond, COMPARED_BYTES);
   const length = Math.min(first.length, second.length);
   if (first.compare(second, 0, length, 0, length) !== 0) return "different";
   if (first.length === second.length) return "equal";
   return first.length < second.length ? "shorter" : "longer";
 }
 
-async function textStart(file: ByteSource): Promise<Buffer | undefined> {
-  const source = await unpackedFile(file, true);
+/** Returns the first decompressed bytes, or none if the compressed data is truncated or corrupt. */
+export async function textStart(open: () => ByteSource, bytes: number): Promise<Buffer> {
+  let source = open();
   try {
-    return await readUpTo(source, COMPARED_BYTES);
+    const compression = compressionOf(await readUpTo(source, MAGIC_BYTES));
+    source.close();
+    source = compression === "none" ? open() : unpacked(open(), compression);
+    return await readUpTo(source, bytes);
   } catch (error) {
-    if (error instanceof RecordsError) return undefined;
+    // Reading the file reports this.
+    if (error instanceof RecordsError) return Buffer.alloc(0);
     throw error;
   } finally {
     source.close();

@@ -2,7 +2,7 @@ import { pipeline, Readable, type Transform } from "node:stream";
 import * as zlib from "node:zlib";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { type ByteSource, chunksOf, chunkSource } from "./byte-source.ts";
-import { Lookahead } from "./lookahead.ts";
+import type { Lookahead } from "./lookahead.ts";
 import { RecordsError } from "./records-error.ts";
 import { startsWithFrame, ZstdFrames } from "./zstd-frames.ts";
 
@@ -16,49 +16,25 @@ export function compressionOf(head: Uint8Array): Compression {
 }
 
 const CHUNK_BYTES = 256 * 1_024;
-const SMALL_FILE_BYTES = 8 * 1_024;
 const MAX_SMALL_TEXT_BYTES = 2 ** 20;
 
 /**
  * Decompresses a source, including all of its gzip members or zstd frames.
  * Reading truncated or corrupt data throws `invalid-input`, with the
  * offset in the decompressed bytes.
- *
- * @param mayBeUnfinished Whether truncated gzip data ends without an error.
  */
-export function unpacked(
-  source: ByteSource,
-  compression: "gzip" | "zstd",
-  mayBeUnfinished = false,
-): ByteSource {
-  return chunkSource(decompress(source, compression, mayBeUnfinished));
-}
-
-/** Returns the bytes of a file, decompressed if it is compressed. See `unpacked`. */
-export async function unpackedFile(
-  source: ByteSource,
-  mayBeUnfinished = false,
-): Promise<ByteSource> {
-  const input = new Lookahead(source);
-  await input.fill(SMALL_FILE_BYTES);
-  const compression = compressionOf(input.head);
-  if (compression === "none") return input;
-  const small = compression === "gzip" ? smallGzip(input) : undefined;
-  return small ?? unpacked(input, compression, mayBeUnfinished);
+export function unpacked(source: ByteSource, compression: "gzip" | "zstd"): ByteSource {
+  return chunkSource(decompress(source, compression));
 }
 
 async function* decompress(
   source: ByteSource,
   compression: "gzip" | "zstd",
-  mayBeUnfinished: boolean,
 ): AsyncGenerator<Uint8Array> {
   let offset = 0;
   try {
     const compressed = chunksOf(source, CHUNK_BYTES);
-    const chunks =
-      compression === "gzip"
-        ? decompressGzip(compressed, mayBeUnfinished)
-        : decompressZstd(compressed);
+    const chunks = compression === "gzip" ? decompressGzip(compressed) : decompressZstd(compressed);
     for await (const chunk of chunks) {
       offset += chunk.length;
       yield chunk;
@@ -80,10 +56,7 @@ function throughStream(
 }
 
 /** zlib takes a zero byte after a member for padding, and silently ignores all that follows it. */
-async function* decompressGzip(
-  compressed: AsyncGenerator<Uint8Array>,
-  mayBeUnfinished: boolean,
-): AsyncGenerator<Uint8Array> {
+async function* decompressGzip(compressed: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
   let bytes = 0;
   /** The offset after the last byte that is not zero. */
   let dataEnd = 0;
@@ -96,8 +69,7 @@ async function* decompressGzip(
     bytes += result.value.length;
     return result;
   };
-  const finishFlush = mayBeUnfinished ? zlib.constants.Z_SYNC_FLUSH : zlib.constants.Z_FINISH;
-  const gunzip = zlib.createGunzip({ chunkSize: CHUNK_BYTES, finishFlush });
+  const gunzip = zlib.createGunzip({ chunkSize: CHUNK_BYTES });
   try {
     yield* throughStream({ [Symbol.asyncIterator]: () => ({ next }) }, gunzip);
     const { bytesWritten } = gunzip;

@@ -2,9 +2,8 @@ import { crc32 } from "node:zlib";
 import {
   type ByteSource,
   compressionOf,
-  readUpTo,
   type TextPosition,
-  unpackedFile,
+  unpacked,
 } from "@quorate/records/internal";
 import { RecordsError } from "@quorate/records";
 import type { InputFile } from "./input-disk.ts";
@@ -15,7 +14,7 @@ export interface FilePosition {
   readonly at: number;
   /**
    * The first 64 bytes in hexadecimal. Once reading has started, only bytes before `at`. Empty if
-   * no bytes are known, and then it identifies no file.
+   * no bytes are known or the file is gone, and then it matches any file.
    */
   readonly head: string;
   /** Whether the file had been read to its end. */
@@ -36,19 +35,12 @@ export interface FilePosition {
   readonly inside?: { readonly from: TextPosition; readonly skip: number };
   /** Set once the file has been renamed, which means that its writer is about to finish. */
   readonly isRotated?: boolean;
-  /** The name that a rotated file had as a log. */
-  readonly rotatedFrom?: string | undefined;
+  /** The earlier name of a rotated file, if its own name does not show it. */
+  readonly rotatedFrom?: string;
   /** Checksums of the log's archives. Only earlier versions store them here; see `ArchiveList`. */
   readonly archives?: readonly number[];
-  /** Whether `archives` covers names like `app.log.2024-01-31`, which 0.2.0 did not know. */
+  /** Whether `archives` covers the names that `hasLongDate`, which 0.2.0 did not know. */
   readonly hasDatedArchives?: boolean;
-  /** The name under which the file was last seen. @default the name of the split */
-  readonly name?: string | undefined;
-  /** See `Entry.id`. It only decides between files that both start with the read bytes. */
-  readonly id?: string | undefined;
-  readonly isCompressed?: boolean | undefined;
-  /** The `Entry.version` at which nothing was left to read. */
-  readonly version?: string | undefined;
   /** The `Entry.id` of the directory in which the file was last seen. */
   readonly directoryId?: string | undefined;
   /** See `Entry.createdAtMs`. */
@@ -66,6 +58,9 @@ interface Tail {
 }
 
 type Compression = ReturnType<typeof compressionOf>;
+
+/** The position of a name whose file is gone. */
+export const VACATED: FilePosition = { at: 0, head: "", isEnd: true };
 
 const HEAD_BYTES = 64;
 export const SUM_BYTES = 4_096;
@@ -97,7 +92,7 @@ export class Fingerprint {
     const head = await readUpTo(fileSource(file, 0), Math.min(size, SUM_BYTES));
     const compression = compressionOf(head);
     if (compression === "none") return new Fingerprint(head, size, compression);
-    const text = await unpackedFile(fileSource(file, 0));
+    const text = unpacked(fileSource(file, 0), compression);
     try {
       return new Fingerprint(await readUpTo(text, SUM_BYTES), size, compression);
     } catch {
@@ -123,11 +118,6 @@ export class Fingerprint {
     const bytes = this.#bytes.subarray(0, length);
     const head = bytes.toString("hex", 0, HEAD_BYTES);
     return { head, sum: { bytes: bytes.length, crc32: crc32(bytes) } };
-  }
-
-  /** Returns the checksum of the first `length` bytes, unless fewer are known. */
-  checksumOf(length: number): number | undefined {
-    return length > this.#bytes.length ? undefined : crc32(this.#bytes.subarray(0, length));
   }
 
   /** Checksum of the first bytes. It stays the same when the file is compressed. */
@@ -161,7 +151,14 @@ export class Fingerprint {
   matchesStart({ at, head, sum, decodedBytes = at }: FilePosition): boolean {
     if (!this.#head.startsWith(head)) return false;
     if (!this.isCompressed && this.size < decodedBytes) return false;
-    return !sum || this.checksumOf(sum.bytes) === sum.crc32;
+    if (!sum) return true;
+    const bytes = this.#bytes.subarray(0, sum.bytes);
+    return bytes.length === sum.bytes && crc32(bytes) === sum.crc32;
+  }
+
+  /** Whether the file starts like the one that was read, so reading it would repeat records. */
+  overlaps({ head }: FilePosition): boolean {
+    return this.#head !== "" && (head.startsWith(this.#head) || this.#head.startsWith(head));
   }
 
   /** Returns the position at this file's end, if it is a shorter copy of the file of `position`. */
@@ -169,11 +166,11 @@ export class Fingerprint {
     file: InputFile,
     position: FilePosition,
   ): Promise<FilePosition | undefined> {
-    const { at, head, sum, decodedBytes, inside } = position;
+    const { at, sum, decodedBytes, inside } = position;
     const hasSum = this.#bytes.length >= (sum?.bytes ?? 0);
     const startsAlike = hasSum
       ? this.matchesStart({ ...position, decodedBytes: 0 })
-      : this.#head !== "" && head.startsWith(this.#head);
+      : this.overlaps(position);
     if (!startsAlike || (await isLongerThan(file, (decodedBytes ?? at) - 1))) return undefined;
     const end = { ...this.identity(SUM_BYTES), isEnd: !inside, ...(inside && { inside }) };
     // An offset in decoded text may lie beyond the end, where reading finds nothing.
@@ -183,10 +180,10 @@ export class Fingerprint {
 
   async #decompressedTail(file: InputFile, end: number): Promise<number | undefined> {
     if (this.#compression === "none") return undefined;
-    const text = await unpackedFile(fileSource(file, 0));
+    const text = unpacked(fileSource(file, 0), this.#compression);
     try {
       const length = Math.min(end, SUM_BYTES);
-      const buffer = Buffer.allocUnsafe(16 * SUM_BYTES);
+      const buffer = Buffer.alloc(16 * SUM_BYTES);
       for (let left = end - length; left > 0;) {
         const count = await text.read(buffer.subarray(0, left));
         if (count === 0) return undefined;
@@ -200,26 +197,6 @@ export class Fingerprint {
     } finally {
       text.close();
     }
-  }
-}
-
-/** Finds the positions whose first bytes a file has, without comparing the file with each. */
-export class PositionIndex<K extends { readonly position: FilePosition }> {
-  /** The positions, by the length and the checksum of their first bytes. */
-  readonly #byLength = new Map<number, Map<number, K[]>>();
-
-  constructor(known: readonly K[]) {
-    for (const each of known) {
-      const head = Buffer.from(each.position.head, "hex");
-      const { sum = { bytes: head.length, crc32: crc32(head) } } = each.position;
-      this.#byLength.getOrInsert(sum.bytes, new Map()).getOrInsert(sum.crc32, []).push(each);
-    }
-  }
-
-  startsOf(fingerprint: Fingerprint): readonly K[] {
-    return [...this.#byLength].flatMap(
-      ([length, byChecksum]) => byChecksum.get(fingerprint.checksumOf(length) ?? -1) ?? [],
-    );
   }
 }
 
@@ -240,9 +217,9 @@ export function fileSource(file: Pick<InputFile, "read">, position: number): Byt
 export async function isLongerThan(file: InputFile, bytes: number): Promise<boolean> {
   const compression = compressionOf(await readUpTo(fileSource(file, 0), HEAD_BYTES));
   if (compression === "none") return (await file.size()) > bytes;
-  const text = await unpackedFile(fileSource(file, 0));
+  const text = unpacked(fileSource(file, 0), compression);
   try {
-    const buffer = Buffer.allocUnsafe(16 * SUM_BYTES);
+    const buffer = Buffer.alloc(16 * SUM_BYTES);
     for (let length = 0; length <= bytes;) {
       const count = await text.read(buffer);
       if (count === 0) return false;
@@ -252,4 +229,15 @@ export async function isLongerThan(file: InputFile, bytes: number): Promise<bool
   } finally {
     text.close();
   }
+}
+
+async function readUpTo(source: ByteSource, bytes: number): Promise<Buffer> {
+  const into = Buffer.alloc(bytes);
+  let length = 0;
+  while (length < bytes) {
+    const count = await source.read(into.subarray(length));
+    if (count === 0) break;
+    length += count;
+  }
+  return into.subarray(0, length);
 }

@@ -17,7 +17,6 @@ import {
 } from "./file-identity.ts";
 import type { FilesSourceSettings } from "./files-source.ts";
 import type { InputFile } from "./input-disk.ts";
-import { isLogName } from "./log-names.ts";
 
 /**
  * Time without growth after which a followed file is taken as it is, in ms. Before that, a
@@ -36,8 +35,8 @@ export interface Read<T> extends Pick<Batch<T>, "records" | "positionBefore" | "
 
 /** A file of a source. */
 export interface FileInput extends TextInput {
-  /** Waits until the file has settled. Resolves to false if it has changed since the scan. */
-  readonly settles?: (() => Promise<boolean>) | undefined;
+  /** Waits until the file has settled. Resolves to false if its size is no longer `bytes`. */
+  readonly settles?: ((bytes: number) => Promise<boolean>) | undefined;
 }
 
 /** An open file that is read from a position up to its current end. */
@@ -54,8 +53,6 @@ export class FileReading<T> {
   #isComplete = false;
   /** The highest file offset that has been read. */
   #offset = 0;
-  /** Whether the last read left nothing, not even half a line, to read until the file changes. */
-  isExhausted = false;
   /** Whether the file has grown while its last line was awaited. */
   #isGrowing = false;
   /** Where the current read started. */
@@ -122,7 +119,6 @@ export class FileReading<T> {
 
   async #read(quietMs: number, isRemoved: boolean): Promise<Read<T>> {
     const { follow, settledAfterMs } = this.#settings;
-    this.isExhausted = false;
     const text = this.#text ?? (await this.#open(quietMs, isRemoved));
     if (!(text instanceof TextReading)) return text;
     // Titles above a header are counted by the read that starts at 0.
@@ -139,16 +135,14 @@ export class FileReading<T> {
   }
 
   get #leavesLastLine(): boolean {
-    const { name, settles } = this.#input;
-    const isLiveLog = settles && isLogName(name) && !this.#position.isRotated;
-    return isLiveLog || this.#settings.lastLine === "wait" || this.#isGrowing;
+    return this.#settings.lastLine === "wait" || this.#isGrowing;
   }
 
   /** Without `follow`, decides about a last line that has no line end. */
   async #atEnd(text: TextReading<T>): Promise<Read<T>> {
     if (this.#leavesLastLine) return this.#advance(text, [], !text.isInRecord || !this.#isGrowing);
     const { settles } = this.#input;
-    if (!settles || !text.isInRecord || !text.canGrow || (await settles()))
+    if (!settles || !text.isInRecord || !text.canGrow || (await settles(this.#offset)))
       return this.#finish(text);
     this.#isGrowing = true;
     const read = await this.#advance(text, [], false);
@@ -159,14 +153,11 @@ export class FileReading<T> {
   /** Opens the text, or returns an empty read if there is nothing to read yet. */
   async #open(quietMs: number, isRemoved: boolean): Promise<TextReading<T> | Read<T>> {
     const { follow, settledAfterMs } = this.#settings;
-    // A file that was empty at the scan may have become a copy, which only the next scan can tell.
-    if (this.#position.head === "" && !this.#position.isCompressed) return this.#nothing();
     const isQuiet = !follow || quietMs >= QUIET_MS;
     // A file that has grown since it was opened may turn out to be compressed.
     if (follow && this.#fingerprint.isShorterThan(Infinity)) await this.#refreshFingerprint();
     if (this.#fingerprint.isCompressed && !isQuiet) return this.#nothing(QUIET_MS);
     const start = await this.#start();
-    this.isExhausted = !start;
     if (!start) return this.#nothing();
     const isFinal = follow ? isRemoved || this.#isFinished(quietMs) : !this.#leavesLastLine;
     this.#isComplete = isFinal || this.#fingerprint.isCompressed;
@@ -234,12 +225,9 @@ export class FileReading<T> {
       return count;
     };
     const bytesFrom = (at: number): ByteSource => fileSource({ read }, at);
-    const { follow, format, readBytes, maxRecordBytes } = this.#settings;
+    const { format, readBytes, maxRecordBytes } = this.#settings;
     const onInvalid = onInvalidOf(this.#input, this.#invalid.onInvalid);
-    // For a small file, a full buffer would cost more than reading it.
-    const { isCompressed, size } = this.#fingerprint;
-    const bytes = isCompressed || follow ? readBytes : Math.min(readBytes, 2 * size + 1);
-    const options = { format, readBytes: bytes, maxRecordBytes, onInvalid, check: checkNesting };
+    const options = { format, readBytes, maxRecordBytes, onInvalid, check: checkNesting };
     return this.#isComplete
       ? TextReading.open(bytesFrom, start, options)
       : TextReading.openGrowing(bytesFrom, start, options, isQuiet);
@@ -250,7 +238,6 @@ export class FileReading<T> {
     const before = text.position;
     const records = text.last();
     const read = await this.#advance(text, records, true);
-    this.isExhausted = true;
     const last = records.length > 0 ? before : { ...before, isEmpty: true };
     if (read.position.at > before.at) this.#position = { ...read.position, last };
     this.#closeText();
@@ -263,7 +250,7 @@ export class FileReading<T> {
     const { at, line, anchor } = text.position;
     if (from.at === 0) this.#invalid.skipTitles(this.#input.name, text);
     if (this.#fingerprint.isShorterThan(at)) await this.#refreshFingerprint();
-    this.isExhausted = isEnd && !text.isInRecord;
+    const { rotatedFrom, directoryId, createdAtMs } = this.#position;
     const tail = await this.#tail(at, text.isPlain ? at : this.#offset);
     this.#position = {
       at,
@@ -271,6 +258,8 @@ export class FileReading<T> {
       ...this.#fingerprint.identity(at || Infinity),
       isEnd,
       ...(tail && { tail }),
+      ...(rotatedFrom && { rotatedFrom }),
+      ...(directoryId && { directoryId, createdAtMs }),
       ...(line !== undefined && { line }),
       ...(anchor && { anchor }),
       ...(!text.isPlain && { decodedBytes: this.#offset }),

@@ -33,7 +33,7 @@ describe.each([
   const monday = [...rows("same", 200), ...rows("monday", 20)];
   const tuesday = [...rows("same", 200), ...rows("tuesday", 90)];
 
-  it("a new file does not continue a removed one, even under its name", async () => {
+  it("a new file does not continue a removed one, and fails the source if it has its name", async () => {
     const replacedBy = async (name: string) => {
       const disk = await diskWith({ a: pack(text(monday)) });
       const run = runs(disk);
@@ -43,7 +43,7 @@ describe.each([
       return run();
     };
     expect(await replacedBy("b")).toEqual(tuesday);
-    expect(await replacedBy("a")).toEqual(tuesday);
+    await expect(replacedBy("a")).rejects.toMatchObject({ code: "position-lost" });
   });
 
   it("renamed files keep their own positions", async () => {

@@ -6,7 +6,6 @@ import { FileSystemError } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { ARCHIVES_SPLIT } from "../../../src/connectors/files/log-archives.ts";
 import { csvRows, filesSink, filesSource, jsonLines, textLines } from "../../../src/files.ts";
 import {
   type Batch,
@@ -34,7 +33,6 @@ describe("filesSource", () => {
     const batches = await batchesOf(source);
     const seen = batches.map(({ split, records, isLast }) => [split, records, isLast ?? false]);
     expect(seen).toEqual([
-      [ARCHIVES_SPLIT, [], true],
       ["a", [], false],
       ["b", [], false],
       ["a", ["1", "2"], false],
@@ -66,7 +64,7 @@ describe("filesSource", () => {
         const batches = await batchesOf(filesSource(options, { fileSystem: disk }));
         expect(batches.flatMap(({ records }) => records)).toEqual(expected);
         let before = 0;
-        for (const { records, position } of batches.filter(({ split }) => split === "a")) {
+        for (const { records, position } of batches) {
           before += records.length;
           const after = await recordsOf(disk, options, new Map([["a", position]]));
           expect(after).toEqual(expected.slice(before));
@@ -83,7 +81,7 @@ describe("filesSource", () => {
     const source = filesSource({ ...lines, follow: true }, { fileSystem: disk, clock });
     const iterator = await opened(source, new Map(), stop.signal);
     const next = async (): Promise<readonly string[]> => (await iterator.next()).value.records;
-    expect([await next(), await next(), await next()]).toEqual([[], [], ["1"]]);
+    expect([await next(), await next()]).toEqual([[], ["1"]]);
     const waiting = next();
     await append(disk, "a", "f\n");
     await append(disk, "b", "new\n");
@@ -101,13 +99,16 @@ describe("filesSource", () => {
     expect((await consumed(iterator, done)).done).toBe(true);
   });
 
-  it("reads a finished file from its start once it no longer starts with what was read", async () => {
+  it("fails with the name of a file that was truncated", async () => {
     const disk = await diskWith({ a: "one\ntwo\n" });
     const positions = new Map([
       ["a", (await batchesOf(filesSource(lines, { fileSystem: disk }))).at(-1)?.position],
     ]);
     disk.file("/in/a").truncate(4);
-    expect(await recordsOf(disk, lines, positions)).toEqual(["one"]);
+    await expect(recordsOf(disk, lines, positions)).rejects.toMatchObject({
+      code: "position-lost",
+      message: expect.stringContaining("/in/a"),
+    });
   });
 
   it.each([
@@ -252,7 +253,7 @@ describe("filesSource", () => {
     };
     await until(({ isIdle }) => isIdle === true);
     const settled = batches
-      .filter(({ split, isLast }) => isLast && split !== ARCHIVES_SPLIT)
+      .filter(({ isLast }) => isLast)
       .map(({ split, isIdle }) => [split, isIdle]);
     expect(settled).toEqual([
       ["monday", false],
@@ -380,7 +381,7 @@ describe("filesSource", () => {
     const batches = await batchesOf(filesSource(options, { fileSystem: disk }));
     expect(batches.flatMap(({ records }) => records)).toEqual(rows);
     let before = 0;
-    for (const { records, position } of batches.filter(({ split }) => split === "a")) {
+    for (const { records, position } of batches) {
       before += records.length;
       const after = await recordsOf(disk, options, new Map([["a", position]]));
       expect(after).toEqual(rows.slice(before));
@@ -485,12 +486,11 @@ describe("filesSource selects files:", () => {
     ]);
   });
 
-  it("reads each subdirectory once, and by default only partitions and dates", async () => {
+  it("reads each subdirectory once, and by default only partitions", async () => {
     const directory = await directoryWith({
       "day=1/part-00000": "a\n",
       "day=2/hour=3/part-00000": "b\n",
       "other/part-00000": "c\n",
-      "2026/05/01/app.log": "d\n",
       "_temporary/part-00000": "no\n",
     });
     await symlink(directory, join(directory, "day=2", "cycle"));
@@ -498,25 +498,9 @@ describe("filesSource selects files:", () => {
       "a",
       "b",
       "c",
-      "d",
     ]);
-    expect(await sorted(filesSource({ ...lines, directory }))).toEqual(["a", "b", "d"]);
+    expect(await sorted(filesSource({ ...lines, directory }))).toEqual(["a", "b"]);
     expect(await sorted(filesSource({ ...lines, directory, recursive: false }))).toEqual([]);
-  });
-
-  it("names the subdirectories and old rotations that it skips, which can be selected later", async () => {
-    const warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => warnings.mockRestore());
-    const directory = await directoryWith({ "a.log": "a\n", "a.log.1": "b\n", "db/c.log": "c\n" });
-    const matches = (name: string): boolean => name.endsWith(".log");
-    const first = await batchesOf(filesSource({ ...lines, directory, matches }));
-    expect(warnings.mock.calls.map(([message]) => message)).toEqual([
-      expect.stringMatching(/a\.log\.1.*matches/),
-      expect.stringMatching(/db.*recursive/),
-    ]);
-    const all = filesSource({ ...lines, directory, recursive: true });
-    const second = await batchesOf(all, positionsOf(first));
-    expect(second.flatMap(({ records }) => records)).toEqual(["b", "c"]);
   });
 
   it("fails without a restart if the directory is missing", async () => {
