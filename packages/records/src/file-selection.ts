@@ -1,4 +1,4 @@
-/** The rules by which jobs and streams select the files of a directory. */
+/** The rules for selecting the files of a directory. */
 import { type ByteSource, readUpTo } from "./byte-source.ts";
 import { RecordsError } from "./records-error.ts";
 import { compressionOf, unpacked } from "./unpack.ts";
@@ -37,39 +37,41 @@ export function uncompressedName(name: string): string {
   return name.replace(/\.(gz|zst)$/, "");
 }
 
-/** Two files that agree in this much text count as equal. */
-const COMPARED_BYTES = 2 ** 20;
+const CHUNK_BYTES = 256 * 1_024;
 const MAGIC_BYTES = 4;
 
 /**
  * Compares the decompressed text of two files, one of which may be a copy of the other. `"shorter"`
- * means that the second starts with all of the first, as while a copy is being written.
+ * means that the second starts with all of the first, as while a copy is being written. A corrupt
+ * file is `"different"`, so that it is read, which reports the corruption.
  */
 export async function compareTexts(
   openFirst: () => ByteSource,
   openSecond: () => ByteSource,
 ): Promise<"equal" | "shorter" | "longer" | "different"> {
-  const first = await textStart(openFirst, COMPARED_BYTES);
-  const second = await textStart(openSecond, COMPARED_BYTES);
-  const length = Math.min(first.length, second.length);
-  if (first.compare(second, 0, length, 0, length) !== 0) return "different";
-  if (first.length === second.length) return "equal";
-  return first.length < second.length ? "shorter" : "longer";
+  using opened = new DisposableStack();
+  const openText = async (open: () => ByteSource): Promise<ByteSource> => {
+    const compression = compressionOf(await readUpTo(opened.adopt(open(), close), MAGIC_BYTES));
+    return opened.adopt(compression === "none" ? open() : unpacked(open(), compression), close);
+  };
+  const firstText = await openText(openFirst);
+  const secondText = await openText(openSecond);
+  try {
+    for (;;) {
+      const first = await readUpTo(firstText, CHUNK_BYTES);
+      const second = await readUpTo(secondText, CHUNK_BYTES);
+      const length = Math.min(first.length, second.length);
+      if (first.compare(second, 0, length, 0, length) !== 0) return "different";
+      if (first.length !== second.length)
+        return first.length < second.length ? "shorter" : "longer";
+      if (length < CHUNK_BYTES) return "equal";
+    }
+  } catch (error) {
+    if (error instanceof RecordsError) return "different";
+    throw error;
+  }
 }
 
-/** Returns the first decompressed bytes, or none if the compressed data is truncated or corrupt. */
-export async function textStart(open: () => ByteSource, bytes: number): Promise<Buffer> {
-  let source = open();
-  try {
-    const compression = compressionOf(await readUpTo(source, MAGIC_BYTES));
-    source.close();
-    source = compression === "none" ? open() : unpacked(open(), compression);
-    return await readUpTo(source, bytes);
-  } catch (error) {
-    // Reading the file reports this.
-    if (error instanceof RecordsError) return Buffer.alloc(0);
-    throw error;
-  } finally {
-    source.close();
-  }
+function close(source: ByteSource): void {
+  source.close();
 }

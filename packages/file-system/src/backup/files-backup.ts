@@ -96,9 +96,8 @@ export function filesBackup(
   }
 
   async function exportPart(position: FilesPosition, since?: FilesPosition): Promise<FilesPart> {
-    const isSameHistory =
-      since?.storeId === position.storeId && since.revision <= position.revision;
-    const base = isSameHistory ? since : undefined;
+    const continues = since?.storeId === position.storeId && since.revision <= position.revision;
+    const base = continues ? since : undefined;
     // Refreshes `kv.history`, which `requireSameStore` compares.
     await currentHistory();
     const changes = base && (await history.changesBetween(base.revision, position.revision));

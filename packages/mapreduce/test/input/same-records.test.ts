@@ -27,6 +27,23 @@ it.each([
 });
 
 it.each([
+  ["ends", "", 1],
+  ["differs", "other\n", 2],
+])("an archive is compared to its end with a large file that %s there", async (_, rest, copies) => {
+  const lines = Array.from({ length: 30_000 }, (_line, at) => `${at}`.padEnd(50) + "\n").join("");
+  const directory = directoryWith({ log: lines + rest });
+  writeFileSync(join(directory, "log.gz"), gzipSync(`${lines}last\n`));
+  const read = await readAll(textLines(directory));
+  expect([read.length, read.at(-1)]).toEqual([copies * 30_001, "last"]);
+});
+
+it("a corrupt archive is not taken for a copy of its plain namesake", async () => {
+  const directory = directoryWith({ log: "a\n" });
+  writeFileSync(join(directory, "log.gz"), gzipSync("b\nc\n").subarray(0, 14));
+  await expect(readAll(textLines(directory))).rejects.toThrow("truncated or corrupt");
+});
+
+it.each([
   ["00\n", "invalid-input"],
   ["\nc,1\n", "committed"],
   ["", "committed"],

@@ -220,7 +220,7 @@ export class DrivenLog<
 
   /** @internal */
   get isEncrypted(): boolean {
-    return this.#dependencies.storage.snapshots.isEncrypted === true;
+    return this.#dependencies.storage.snapshots.isEncrypted;
   }
 
   status(): Status {

@@ -2,6 +2,7 @@ import { crc32 } from "node:zlib";
 import {
   type ByteSource,
   compressionOf,
+  readUpTo,
   type TextPosition,
   unpacked,
 } from "@quorate/records/internal";
@@ -229,15 +230,4 @@ export async function isLongerThan(file: InputFile, bytes: number): Promise<bool
   } finally {
     text.close();
   }
-}
-
-async function readUpTo(source: ByteSource, bytes: number): Promise<Buffer> {
-  const into = Buffer.alloc(bytes);
-  let length = 0;
-  while (length < bytes) {
-    const count = await source.read(into.subarray(length));
-    if (count === 0) break;
-    length += count;
-  }
-  return into.subarray(0, length);
 }
