@@ -145,6 +145,13 @@ function requireSameHistory(
   throw new KvError("position-lost", message, { isStoreReplaced: true });
 }
 
+function wasRolledBack(revision: number, position: number): KvError {
+  const message =
+    `the store is at revision ${revision}, but the run read it up to ${position}, so its ` +
+    "directory is an older copy. Delete the run's checkpoints, and it reads the store from the start";
+  return new KvError("position-lost", message, { isStoreReplaced: true });
+}
+
 function wasOverwritten(store: string, { key }: KeyValue): KvError {
   const message =
     `the key "${utf8(key)}" in store "${store}" was overwritten, so a replay would miss ` +
@@ -201,7 +208,7 @@ const TIMEOUT_MS = 60_000;
  * same keys in the same order, even after compaction, because any later revision still contains all
  * of them with their original revisions.
  *
- * @throws {KvError} `unavailable`.
+ * @throws {KvError} `unavailable`, or `position-lost` if the store is behind `after`.
  */
 async function* changesAfter(reading: Reading, after: number): AsyncGenerator<Changes> {
   const { kv, prefix, signal } = reading;
@@ -211,7 +218,13 @@ async function* changesAfter(reading: Reading, after: number): AsyncGenerator<Ch
     yield { kvs: [], revision: position, hasMore: true };
     try {
       // The reply tells the client the store's history, which the caller checks at each change.
-      await kv.range(probeOf(prefix), { countOnly: true, timeoutMs: TIMEOUT_MS, signal });
+      const probe = { countOnly: true, timeoutMs: TIMEOUT_MS, signal };
+      const { revision } = await kv.range(probeOf(prefix), probe);
+      if (revision < position) {
+        // Another history is the likelier cause, so let the caller report that first.
+        yield { kvs: [], revision: position, hasMore: true };
+        throw wasRolledBack(revision, position);
+      }
       const changes = hasHistory
         ? watched(reading, position)
         : backlog(kv, prefix, position, signal);

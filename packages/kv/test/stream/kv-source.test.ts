@@ -38,6 +38,15 @@ describe("a store as a source", () => {
     expect((await reading).records).toEqual(["c", "a", "b", "0", "z"]);
   });
 
+  it("resumes at the store's revision, and refuses a store that is behind its position", async () => {
+    await write("a");
+    const { revision } = await kv.range({ key: "any" });
+    await expect(read(revision + 1, 1)).rejects.toMatchObject({ code: "position-lost" });
+    const reading = read(revision, 1);
+    await write("b");
+    expect((await reading).records).toEqual(["b"]);
+  });
+
   it("reports that it is caught up only after all earlier writes, and not in an outage", async () => {
     const client = await store.client({ watchProgressMs: 5 });
     let probes = 0;
