@@ -223,36 +223,6 @@ describe.each(["synod", "register"])("the admission of a %s node", (kind) => {
     expect(ids.slice(NAMES.length)).toEqual([1, 1, 1]);
   });
 
-  it.runIf(kind === "register")(
-    "members that joined at different times create one cluster ID, and accept a wiped one",
-    async () => {
-      const { start, stop, voters, node, disks, clock } = createCluster();
-      const members = ["a", "b", "d"];
-      await start([...NAMES, "d"]);
-      await clock.until(node("a").changeMembers(members));
-      await stop([...NAMES, "d"]);
-      /** Only the initial members know the removed one, whose storage ID is the lowest. */
-      async function prepare(storage) {
-        const { identity } = await storage.load();
-        const peers = new Map(identity.admission.peers);
-        if (identity.node !== "d") peers.set("c", 1);
-        const admission = { ...identity.admission, peers, clusterId: undefined };
-        await storage.saveIdentity({ ...identity, admission });
-        await storage.close();
-      }
-      await start(members, { prepare });
-      await voters();
-      disks.delete("b");
-      await start(["b"], { members });
-      await voters();
-      for (const name of members)
-        expect(node(name).explain().join()).not.toMatch(/another cluster/);
-      expect(await clock.until(node("d").changeMembers(members))).toMatchObject({
-        kind: "committed",
-      });
-    },
-  );
-
   it("the first write after a restart needs no retransmission", async () => {
     const { start, voters, canWrite } = createCluster();
     await start(NAMES);
@@ -260,22 +230,6 @@ describe.each(["synod", "register"])("the admission of a %s node", (kind) => {
     await start(["c"]);
     expect(await canWrite("c", 50)).toBe(true);
   });
-
-  it.runIf(kind === "register")(
-    "changeMembers rejects a node of another cluster with the same names",
-    async () => {
-      const cluster = createCluster();
-      const { start, stop, node, disks, clock } = cluster;
-      const earlier = await replaceCluster(cluster);
-      await clock.until(node("a").changeMembers(["a", "b"]));
-      await stop(["c"]);
-      disks.set("c", earlier.get("c"));
-      await start(["c"], { prepare: forgetVote });
-      await expect(clock.until(node("a").changeMembers(NAMES))).rejects.toMatchObject({
-        code: "wrong-directory",
-      });
-    },
-  );
 
   /** A node without a vote keeps running beside another cluster. */
   async function forgetVote(storage) {
@@ -299,5 +253,47 @@ describe.each(["synod", "register"])("the admission of a %s node", (kind) => {
     const { start } = createCluster();
     const custom = { prepare: (storage) => (storage.saveIdentity = undefined) };
     await expect(start(["a"], custom)).rejects.toThrow("saveIdentity");
+  });
+
+  // A Synod has fixed members.
+  if (kind === "synod") return;
+
+  it("members that joined at different times create one cluster ID, and accept a wiped one", async () => {
+    const { start, stop, voters, node, disks, clock } = createCluster();
+    const members = ["a", "b", "d"];
+    await start([...NAMES, "d"]);
+    await clock.until(node("a").changeMembers(members));
+    await stop([...NAMES, "d"]);
+    /** Only the initial members know the removed one, whose storage ID is the lowest. */
+    async function prepare(storage) {
+      const { identity } = await storage.load();
+      const peers = new Map(identity.admission.peers);
+      if (identity.node !== "d") peers.set("c", 1);
+      const admission = { ...identity.admission, peers, clusterId: undefined };
+      await storage.saveIdentity({ ...identity, admission });
+      await storage.close();
+    }
+    await start(members, { prepare });
+    await voters();
+    disks.delete("b");
+    await start(["b"], { members });
+    await voters();
+    for (const name of members) expect(node(name).explain().join()).not.toMatch(/another cluster/);
+    expect(await clock.until(node("d").changeMembers(members))).toMatchObject({
+      kind: "committed",
+    });
+  });
+
+  it("changeMembers rejects a node of another cluster with the same names", async () => {
+    const cluster = createCluster();
+    const { start, stop, node, disks, clock } = cluster;
+    const earlier = await replaceCluster(cluster);
+    await clock.until(node("a").changeMembers(["a", "b"]));
+    await stop(["c"]);
+    disks.set("c", earlier.get("c"));
+    await start(["c"], { prepare: forgetVote });
+    await expect(clock.until(node("a").changeMembers(NAMES))).rejects.toMatchObject({
+      code: "wrong-directory",
+    });
   });
 });
