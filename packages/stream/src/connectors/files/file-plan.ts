@@ -166,13 +166,21 @@ function rotationTest(
   const followed = new Set(
     [...unchanged.values(), ...loose].flatMap(({ name, position }) => [name, position.rotatedFrom]),
   );
-  return (log, { name }) => {
+  return (log, { name, start }) => {
     const holder = holders.get(log);
+    // The log may also have been read beyond that header before its copy was seen.
+    if (holder && isLogName(log) && haveSameFirstLine(start, holder.position)) return true;
     if (holder) return isEmpty(holder) || copied.has(holder.split);
     if (followed.has(log)) return true;
     // Without any trace of `app.log`, `app-2024-01-31.log` is a file that the options exclude.
     return isLogName(log) && (names.has(log) || !name.endsWith(posix.extname(log)));
   };
+}
+
+/** Compares at most the bytes of `FilePosition.head`. */
+function haveSameFirstLine(a: FilePosition, b: FilePosition): boolean {
+  const [first, second] = [a, b].map(({ head }) => /^(..)*?(0a|$)/.exec(head)![0]);
+  return first === second;
 }
 
 /** Whether a finished file was moved out of the way, as to `orders.csv.done`, and needs no split. */

@@ -1,7 +1,13 @@
 import { posix } from "node:path";
 import { compareTexts, uncompressedName } from "@quorate/records/internal";
 import { FileSystemError } from "@quorate/runtime";
-import { type FilePosition, Fingerprint, fileSource, PositionIndex } from "./file-identity.ts";
+import {
+  type FilePosition,
+  Fingerprint,
+  fileSource,
+  PositionIndex,
+  SUM_BYTES,
+} from "./file-identity.ts";
 import type { FileListing, ListedFile } from "./file-listing.ts";
 import { type Changes, isEmpty, type KnownFile, type SeenFile } from "./file-plan.ts";
 import { type InputDisk, type InputFile, withFile } from "./input-disk.ts";
@@ -198,7 +204,8 @@ export class FileScan {
 
 /**
  * Returns the splits whose files may have moved, or `undefined` if no log can have been rotated. A
- * new log counts, because it may have been rotated before it was first seen.
+ * new log counts, because it may have been rotated before it was first seen. So does one whose
+ * position may be only a header, which it has again after a truncation.
  */
 function displacedIn({ loose, files }: Changes): readonly KnownFile[] | undefined {
   const byName = new Map(files.map((file) => [file.name, file]));
@@ -207,8 +214,12 @@ function displacedIn({ loose, files }: Changes): readonly KnownFile[] | undefine
     if (position.missingSinceMs !== undefined) return false;
     return !file?.continues.includes(split) || file.entry.id !== position.id;
   });
+  const short = new Set(
+    loose.filter(({ position }) => position.at < SUM_BYTES).map(({ split }) => split),
+  );
   const hasNewLog = files.some(
-    ({ name, isSelected, continues }) => isSelected && continues.length === 0 && isLogName(name),
+    ({ name, isSelected, continues }) =>
+      isSelected && isLogName(name) && continues.every((split) => short.has(split)),
   );
   return displaced.length > 0 || hasNewLog ? displaced : undefined;
 }
