@@ -4,7 +4,7 @@ import { fileJournal, startMaster, startWorker } from "@quorate/mapreduce/cluste
 import type { JobOutput } from "@quorate/mapreduce/cluster";
 import { committedOutputs } from "@quorate/mapreduce/cluster/internal";
 import { createMemoryNetwork } from "@quorate/transport";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { releases, storedData } from "./releases.ts";
 
 const JOB = { job: "nightly", plan: () => Promise.reject(new Error("the job is already planned")) };
@@ -72,11 +72,16 @@ it.each(releases("stopped-worker"))(
 describe.each([
   ["absent-columns", 'no record has the column "prize"'],
   ["returned-value", "map returned a value"],
+  ["open-lines", "the last line of input.txt was half written"],
 ])("a run with a mistake (%s)", (name, message) => {
   it.each(releases(name))(
     "that $release journaled is not committed after a restart",
     async (recording) => {
       const stored = await storedData(recording);
+      // The journal names its input relative to this directory.
+      const before = process.cwd();
+      process.chdir(stored);
+      onTestFinished(() => process.chdir(before));
       await using transport = createMemoryNetwork().transport("master");
       await transport.start();
       const output = committedOutputs({ job: JOB.job, output: join(stored, "out") });
