@@ -37,35 +37,37 @@ export function uncompressedName(name: string): string {
   return name.replace(/\.(gz|zst)$/, "");
 }
 
-/** Two files that agree in this much text count as equal. */
-const COMPARED_BYTES = 2 ** 20;
+const CHUNK_BYTES = 2 ** 16;
 
 /**
  * Compares the decompressed text of two files, one of which may be a copy of the other. `"shorter"`
  * means that the second starts with all of the first, as while a copy is being written.
  * `"unreadable"` means that the compressed data of one is corrupt, or is unfinished zstd.
+ *
+ * @param maxBytes Files that agree in this much text count as equal.
  */
 export async function compareTexts(
   firstFile: ByteSource,
   secondFile: ByteSource,
+  maxBytes: number = Infinity,
 ): Promise<"equal" | "shorter" | "longer" | "different" | "unreadable"> {
-  const first = await textStart(firstFile);
-  const second = await textStart(secondFile);
-  if (!first || !second) return "unreadable";
-  const length = Math.min(first.length, second.length);
-  if (first.compare(second, 0, length, 0, length) !== 0) return "different";
-  if (first.length === second.length) return "equal";
-  return first.length < second.length ? "shorter" : "longer";
-}
-
-async function textStart(file: ByteSource): Promise<Buffer | undefined> {
-  const source = await unpackedFile(file, true);
+  const firstText = await unpackedFile(firstFile, true);
+  const secondText = await unpackedFile(secondFile, true);
   try {
-    return await readUpTo(source, COMPARED_BYTES);
+    for (let at = 0; at < maxBytes; at += CHUNK_BYTES) {
+      const first = await readUpTo(firstText, CHUNK_BYTES);
+      const second = await readUpTo(secondText, CHUNK_BYTES);
+      const length = Math.min(first.length, second.length);
+      if (first.compare(second, 0, length, 0, length) !== 0) return "different";
+      if (first.length !== second.length) return first.length === length ? "shorter" : "longer";
+      if (length < CHUNK_BYTES) break;
+    }
+    return "equal";
   } catch (error) {
-    if (error instanceof RecordsError) return undefined;
+    if (error instanceof RecordsError) return "unreadable";
     throw error;
   } finally {
-    source.close();
+    firstText.close();
+    secondText.close();
   }
 }
