@@ -32,6 +32,8 @@ export interface FilePosition {
   readonly anchor?: TextPosition["anchor"];
   /** Start of a last line that was read without a line end. `isEmpty` if it gave no record. */
   readonly last?: TextPosition & { readonly isEmpty?: boolean };
+  /** Set if the file ends with a line that has no line end, and that was left for a later run. */
+  readonly hasOpenLine?: boolean;
   /** Set inside a batch: reading resumes at `from`, and leaves out the first `skip` records. */
   readonly inside?: { readonly from: TextPosition; readonly skip: number };
   /** Set once the file has been renamed, which means that its writer is about to finish. */
@@ -174,7 +176,14 @@ export class Fingerprint {
     const startsAlike = hasSum
       ? this.matchesStart({ ...position, decodedBytes: 0 })
       : this.#head !== "" && head.startsWith(this.#head);
-    if (!startsAlike || (await isLongerThan(file, (decodedBytes ?? at) - 1))) return undefined;
+    if (!startsAlike) return undefined;
+    try {
+      if (await isLongerThan(file, (decodedBytes ?? at) - 1)) return undefined;
+    } catch (error) {
+      // The file is still being written, or it is corrupt.
+      if (error instanceof RecordsError) return undefined;
+      throw error;
+    }
     const end = { ...this.identity(SUM_BYTES), isEnd: !inside, ...(inside && { inside }) };
     // An offset in decoded text may lie beyond the end, where reading finds nothing.
     const isPlain = !this.isCompressed && decodedBytes === undefined;

@@ -5,16 +5,23 @@ import { StreamError } from "../../base/stream-error.ts";
 import type { KnownFile } from "./file-plan.ts";
 import type { FilesSourceSettings } from "./files-source.ts";
 import type { Entry, InputDisk } from "./input-disk.ts";
-import { earlierNames, isLogName, namesAbove } from "./log-names.ts";
+import { earlierNames, isLogName, isRotationName, namesAbove } from "./log-names.ts";
 import { isUncommitted } from "./rolled-files.ts";
 
-type ListingOptions = Pick<FilesSourceSettings<unknown>, "directory" | "matches" | "recursive">;
+interface ListingOptions extends Pick<
+  FilesSourceSettings<unknown>,
+  "directory" | "matches" | "recursive"
+> {
+  /** See `ArchiveList.skipsDates`. */
+  readonly skipsDates?: boolean;
+}
 
 /** The files that a MapReduce job writes next to its results. */
 const JOB_FILES: ReadonlySet<string> = new Set(["_SUCCESS", "_bad-records.jsonl"]);
 
-/** The subdirectories that are read by default: `day=2026-03-02`, `2026-03-02`, `2026` and `03`. */
-const PARTITION = /^([^=]+=|[\d-]+$)/;
+/** The subdirectories that are read by default: `day=2026-03-02`, and `2026-03-02`, `2026` or `03`. */
+const PARTITION = /^[^=]+=/;
+const DATED = /^[\d-]+$/;
 
 export interface ListedFile {
   readonly name: string;
@@ -126,6 +133,10 @@ export class FileListing {
       (ms, { position }) => Math.min(ms, position.createdAtMs ?? -Infinity),
       Infinity,
     );
+    // A known file can be created again between the listing of its directory and its `stat`.
+    const selected = new Set(this.#wanted);
+    for (const name of knownNames.difference(existing))
+      if (await this.isWanted(name)) selected.add(name);
     const candidates = new Map<string, readonly string[]>();
     for (const name of existing.union(knownNames)) {
       const own = await this.#logsOf(name, existing, logs);
@@ -136,7 +147,7 @@ export class FileListing {
       .map(([name, entry]) => ({
         name,
         entry,
-        isSelected: this.#wanted.has(name),
+        isSelected: selected.has(name),
         logs: candidates.get(name)!,
       }))
       .filter(
@@ -149,10 +160,10 @@ export class FileListing {
     return new Map((await this.#withoutLinks(files)).map((file) => [file.name, file]));
   }
 
-  /** Returns the subdirectories that are left out by default, and have entries that would match. */
+  /** Returns the subdirectories that are left out by default, and are dated or have matching entries. */
   async skippedDirectories(): Promise<readonly string[]> {
     if (this.#options.recursive !== undefined || this.#only !== undefined) return [];
-    const skipped = new Set<string>();
+    const skipped = new Set(this.#others.filter((name) => DATED.test(posix.basename(name))));
     for (const name of await this.#namesBelow())
       if (await isSelected(this.#options, name)) skipped.add(posix.dirname(name));
     return [...skipped];
@@ -167,14 +178,16 @@ export class FileListing {
     const earlier = earlierNames(name);
     if (earlier.length === 0) return earlier;
     const logs: string[] = [];
-    for (const log of earlier) if (await this.isWanted(log)) logs.push(log);
+    for (const log of earlier)
+      if (isRotationName(name, log) && (await this.isWanted(log))) logs.push(log);
     // A subdirectory that has such a log holds that log's own rotations.
     if (
       earlier.some((log) => isLogName(log) && existing.has(log) && earlierNames(log).length === 0)
     )
       return logs;
     for (const log of namesAbove(name))
-      if (followed.has(log) && (await this.isWanted(log))) logs.push(log);
+      if (followed.has(log) && isRotationName(name, log) && (await this.isWanted(log)))
+        logs.push(log);
     return logs;
   }
 
@@ -284,8 +297,9 @@ function realNameOf({ name, entry: { target } }: ListedFile): string {
   return target === undefined ? name : posix.join(posix.dirname(name), target);
 }
 
-function isEntered({ recursive }: ListingOptions, directory: string): boolean {
-  return (recursive ?? PARTITION.test(directory)) && !isHiddenFileName(directory);
+function isEntered({ recursive, skipsDates }: ListingOptions, directory: string): boolean {
+  const isDefault = PARTITION.test(directory) || (!skipsDates && DATED.test(directory));
+  return (recursive ?? isDefault) && !isHiddenFileName(directory);
 }
 
 async function isSelected({ matches }: ListingOptions, name: string): Promise<boolean> {

@@ -2,7 +2,7 @@
 import { posix } from "node:path";
 import type { FilePosition } from "./file-identity.ts";
 import type { Entry } from "./input-disk.ts";
-import { isLogName } from "./log-names.ts";
+import { areInSeries, earlierNames, isLogName } from "./log-names.ts";
 
 /** A split and its position. */
 export interface KnownFile {
@@ -65,8 +65,10 @@ export function planFiles(changes: Changes): Plan {
   const isRotated = rotationTest(changes, continued, names);
   // A position without content identifies nothing, so it stays with its name.
   const empty = new Map(loose.filter(isEmpty).map((known) => [known.name, known]));
+  const emptyById = new Map(empty.values().map((known) => [known.position.id, known]));
   const isWanted = (file: SeenFile): boolean =>
     file.isSelected ||
+    wasEmptyLog(file, emptyById.get(file.entry.id)) ||
     empty.get(file.name)?.position.isRotated === true ||
     (!file.isArchive && file.logs.some((log) => isRotated(log, file)));
   const wanted = files.filter((file) => !continued.has(file.name) && isWanted(file));
@@ -97,9 +99,10 @@ function continuations(
   names: ReadonlySet<string>,
 ): ReadonlyMap<string, Assignment> {
   const bySplit = new Map(loose.map((known) => [known.split, known]));
+  const byName = new Map(loose.map((known) => [known.name, known]));
   const pairs = files
     .flatMap((file) => file.continues.map((split) => ({ file, known: bySplit.get(split)! })))
-    .filter(({ file, known }) => !onlyStartsAlike(file, known, names))
+    .filter(({ file, known }) => !onlyStartsAlike(file, known, names, byName.get(file.name)))
     // A file that starts with two positions continues the longer one. The other is a shared header.
     .toSorted((a, b) => knownBytes(b.known) - knownBytes(a.known) || likeness(b) - likeness(a))
     .map(({ file, known }) => ({ file, known, position: known.position }));
@@ -122,29 +125,62 @@ function continuations(
 }
 
 /**
- * Whether a file that starts with a position is still not the one that was read. A file that was deleted, and a
- * later one with its content, are two files. Only compressing, or copying a log that stays, creates
- * a file that continues another.
+ * Whether a file that starts with a position is still not the one that was read. A file that was
+ * deleted, and a later one with its content, are two files.
+ *
+ * @param own The split that was last seen under the file's name.
  */
-function onlyStartsAlike(file: SeenFile, known: KnownFile, names: ReadonlySet<string>): boolean {
+function onlyStartsAlike(
+  file: SeenFile,
+  known: KnownFile,
+  names: ReadonlySet<string>,
+  own: KnownFile | undefined,
+): boolean {
   const { createdAtMs = -Infinity, modifiedAtMs = Infinity } = file.entry;
-  const { createdAtMs: sinceMs, missingSinceMs, isCompressed = false } = known.position;
+  const { createdAtMs: sinceMs, missingSinceMs } = known.position;
   if (file.isArchive) return modifiedAtMs < (sinceMs ?? -Infinity);
   // The rest of a copy is read from its original.
   if (file.copyOf.length > 0 && file.start.sum!.bytes > knownBytes(known)) return true;
-  if (file.isCompressed !== isCompressed) return false;
+  if (mayBeMadeFrom(file, known, names)) return false;
   if (file.name === known.name) return createdAtMs > (missingSinceMs ?? Infinity);
-  if (names.has(known.name) || file.logs.includes(known.name)) return false;
-  return createdAtMs > (missingSinceMs ?? sinceMs ?? Infinity);
+  return isSameInode(file, own) || createdAtMs > (missingSinceMs ?? sinceMs ?? Infinity);
+}
+
+function isConverted(file: SeenFile, known: KnownFile): boolean {
+  return file.isCompressed !== (known.position.isCompressed ?? false);
+}
+
+/** An inode's number is reused, so its creation time must be equal too. */
+function isSameInode({ entry }: SeenFile, known: KnownFile | undefined): boolean {
+  if (!known || entry.createdAtMs === undefined) return false;
+  return entry.id === known.position.id && entry.createdAtMs === known.position.createdAtMs;
+}
+
+/** Whether compressing, extracting or copying the known file may have created `file`. */
+function mayBeMadeFrom(file: SeenFile, known: KnownFile, names: ReadonlySet<string>): boolean {
+  if (file.logs.includes(known.name)) return true;
+  const isCopied = file.name !== known.name && names.has(known.name);
+  if (!isConverted(file, known) && !isCopied) return false;
+  const isLog = isLogName(known.name) && earlierNames(known.name).length === 0;
+  const isNamedAlike =
+    areInSeries(file.name, known.name) || earlierNames(file.name).includes(known.name);
+  return isLog || isNamedAlike || (!file.isSelected && file.name.startsWith(known.name));
+}
+
+/** Whether a file is a log that was empty when it was last seen, and has been renamed since. */
+function wasEmptyLog(file: SeenFile, known: KnownFile | undefined): boolean {
+  return isSameInode(file, known) && known!.name !== file.name && isLogName(known!.name);
 }
 
 /** Ranks the files that start with one position. */
 function likeness({ file, known }: { readonly file: SeenFile; readonly known: KnownFile }): number {
   const signs = [
     !file.isArchive,
-    file.entry.id === known.position.id,
+    file.entry.id === known.position.id && !isConverted(file, known),
     file.copyOf.length === 0,
     file.name === known.name,
+    areInSeries(file.name, known.name) || file.logs.includes(known.name),
+    posix.dirname(file.name) === posix.dirname(known.name),
   ];
   return signs.reduce((rank, sign) => 2 * rank + Number(sign), 0);
 }
@@ -166,7 +202,15 @@ function rotationTest(
   const followed = new Set(
     [...unchanged.values(), ...loose].flatMap(({ name, position }) => [name, position.rotatedFrom]),
   );
+  const directories = new Map<string | undefined, Set<string>>();
+  for (const [name, { position }] of [...unchanged, ...continued])
+    if (name !== position.rotatedFrom)
+      directories.getOrInsert(position.rotatedFrom, new Set()).add(posix.dirname(name));
   return (log, { name, start }) => {
+    // A subdirectory holds backups if the log is known to be rotated elsewhere.
+    const directory = posix.dirname(name);
+    const isElsewhere = directories.get(log)?.has(directory) === false;
+    if (isElsewhere && directory !== posix.dirname(log)) return false;
     const holder = holders.get(log);
     // The log may also have been read beyond that header before its copy was seen.
     if (holder && isLogName(log) && haveSameFirstLine(start, holder.position)) return true;
@@ -191,13 +235,19 @@ function isPutAside({ file, known, position }: Assignment, names: ReadonlySet<st
 }
 
 function assignment(file: SeenFile, from: FilePosition, known: KnownFile | undefined): Assignment {
-  const { version: _, missingSinceMs: __, ...progress } = from.at === 0 ? file.start : from;
+  const {
+    version: _,
+    missingSinceMs: __,
+    hasOpenLine: ___,
+    ...progress
+  } = from.at === 0 ? file.start : from;
   const hasGrown = !file.isCompressed && file.size > (from.decodedBytes ?? from.at);
   const oldName = known && known.name !== file.name ? known.name : undefined;
   // A new log can take the position of a rotated file that had only the same header.
   const isLog = file.isSelected && isLogName(file.name) && file.logs.length === 0;
+  const isMoved = isSameInode(file, known) && file.name !== known!.position.rotatedFrom;
   const isRotated =
-    !isLog && (known?.position.isRotated || oldName !== undefined || !file.isSelected);
+    (!isLog || isMoved) && (known?.position.isRotated || oldName !== undefined || !file.isSelected);
   const rotatedFrom =
     known?.position.rotatedFrom ?? oldName ?? (file.isSelected ? undefined : file.logs[0]);
   const position = {

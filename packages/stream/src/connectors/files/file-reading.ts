@@ -17,7 +17,6 @@ import {
 } from "./file-identity.ts";
 import type { FilesSourceSettings } from "./files-source.ts";
 import type { InputFile } from "./input-disk.ts";
-import { isLogName } from "./log-names.ts";
 
 /**
  * Time without growth after which a followed file is taken as it is, in ms. Before that, a
@@ -36,6 +35,8 @@ export interface Read<T> extends Pick<Batch<T>, "records" | "positionBefore" | "
 
 /** A file of a source. */
 export interface FileInput extends TextInput {
+  /** Whether a writer is assumed to append to the file until it is rotated. */
+  readonly isLiveLog: boolean;
   /** Waits until the file has settled. Resolves to false if it has changed since the scan. */
   readonly settles?: (() => Promise<boolean>) | undefined;
 }
@@ -139,14 +140,19 @@ export class FileReading<T> {
   }
 
   get #leavesLastLine(): boolean {
-    const { name, settles } = this.#input;
-    const isLiveLog = settles && isLogName(name) && !this.#position.isRotated;
-    return isLiveLog || this.#settings.lastLine === "wait" || this.#isGrowing;
+    const { isLiveLog, settles } = this.#input;
+    const isWritten = settles && isLiveLog && !this.#position.isRotated;
+    return isWritten || this.#settings.lastLine === "wait" || this.#isGrowing;
   }
 
   /** Without `follow`, decides about a last line that has no line end. */
   async #atEnd(text: TextReading<T>): Promise<Read<T>> {
-    if (this.#leavesLastLine) return this.#advance(text, [], !text.isInRecord || !this.#isGrowing);
+    if (this.#leavesLastLine) {
+      const read = await this.#advance(text, [], !text.isInRecord || !this.#isGrowing);
+      return text.isInRecord
+        ? { ...read, position: { ...read.position, hasOpenLine: true } }
+        : read;
+    }
     const { settles } = this.#input;
     if (!settles || !text.isInRecord || !text.canGrow || (await settles()))
       return this.#finish(text);
@@ -172,7 +178,11 @@ export class FileReading<T> {
     this.#isComplete = isFinal || this.#fingerprint.isCompressed;
     this.#text = await this.#openText(start, isQuiet);
     if (this.#text) return this.#text;
-    if (this.#fingerprint.size === 0 || !follow) return this.#nothing();
+    if (this.#fingerprint.size === 0) return this.#nothing();
+    if (!follow) {
+      const position = { ...this.#position, isEnd: true, hasOpenLine: true };
+      return { ...this.#nothing(), position };
+    }
     if (!isQuiet) return this.#nothing(QUIET_MS);
     return this.#nothing(this.#position.isRotated ? settledAfterMs : undefined);
   }

@@ -12,7 +12,7 @@ import type { FileListing, ListedFile } from "./file-listing.ts";
 import { type Changes, isEmpty, type KnownFile, type SeenFile } from "./file-plan.ts";
 import { type InputDisk, type InputFile, withFile } from "./input-disk.ts";
 import type { LogArchives } from "./log-archives.ts";
-import { isLogName } from "./log-names.ts";
+import { areInSeries, isLogName } from "./log-names.ts";
 
 /** A known file, with the `Entry.version` at which it needs no inspection. */
 export interface ScannedFile extends KnownFile {
@@ -23,6 +23,8 @@ type Listing = ReadonlyMap<string, ListedFile>;
 
 /** Maximum number of attempts of a scan while files are being rotated. */
 const MAX_ATTEMPTS = 5;
+/** A rotated file that agrees with its log in this much text is its copy. Each poll checks that. */
+const COPY_BYTES = 2 ** 20;
 
 /** Gathers the facts that `planFiles` needs. It opens no file that is known and unchanged. */
 export class FileScan {
@@ -102,7 +104,7 @@ export class FileScan {
         own.position.createdAtMs === file.entry.createdAtMs;
       // An archive is rotated on without the copy that was extracted from it.
       const archive = file.isCompressed ? undefined : archived.get(file.start.sum?.crc32);
-      const isRelated = archive && listed.get(archive)!.logs.some((log) => file.logs.includes(log));
+      const isRelated = archive && file.logs.length > 0 && areInSeries(archive, file.name);
       const related = isRelated ? [archive] : [];
       const copyOf = isInPlace
         ? []
@@ -167,7 +169,13 @@ export class FileScan {
     const isKnown = (name: string): boolean => unchanged.has(name) || loose.has(name);
     const plain = uncompressedName(file.name);
     const namesakes = plain === file.name ? [`${plain}.gz`, `${plain}.zst`] : [plain];
-    const logs = file.logs.filter((log) => isLogName(log) || isKnown(log));
+    // A selected file that was finished before a new log or the source existed is no fresh copy.
+    const isOlder = (log: string): boolean =>
+      this.#archives.isOld(file.entry) ||
+      (file.entry.modifiedAtMs ?? Infinity) < (seen.get(log)?.entry.createdAtMs ?? -Infinity);
+    const logs = file.logs.filter(
+      (log) => isKnown(log) || (isLogName(log) && !(file.isSelected && isOlder(log))),
+    );
     const originals: string[] = [];
     for (const name of new Set([...namesakes, ...archives, ...logs])) {
       const expected = seen.get(name)?.start ?? unchanged.get(name)?.position;
@@ -176,8 +184,9 @@ export class FileScan {
         !(expected.head.startsWith(file.start.head) || file.start.head.startsWith(expected.head))
       )
         continue;
+      const maxBytes = namesakes.includes(name) || archives.includes(name) ? Infinity : COPY_BYTES;
       const order = await this.#withBoth(file.name, name, async (copy, original) => {
-        const result = await compareTexts(fileSource(copy, 0), fileSource(original, 0));
+        const result = await compareTexts(fileSource(copy, 0), fileSource(original, 0), maxBytes);
         return (await (await Fingerprint.of(original)).matches(original, expected)) && result;
       });
       if (!order) return undefined;

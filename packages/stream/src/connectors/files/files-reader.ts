@@ -1,5 +1,6 @@
 import { basename } from "node:path";
 import { type Clock, pause } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { StreamError } from "../../base/stream-error.ts";
 import type { Batch } from "../../core/sources/batch.ts";
 import { keyGroup } from "../../core/state/key-groups.ts";
@@ -13,8 +14,8 @@ import { FileReading } from "./file-reading.ts";
 import { FileScan } from "./file-scan.ts";
 import type { FilesSourceSettings } from "./files-source.ts";
 import type { InputDisk } from "./input-disk.ts";
-import { type ArchiveList, ARCHIVES_SPLIT, LogArchives } from "./log-archives.ts";
-import { earlierNames, familyOf } from "./log-names.ts";
+import { type ArchiveList, ARCHIVES_SPLIT, LogArchives, skipsDates } from "./log-archives.ts";
+import { earlierNames, familyOf, liveLogs } from "./log-names.ts";
 import { SmallFiles } from "./small-files.ts";
 
 /** The files of a directory that stays missing or replaced for this long count as deleted. */
@@ -82,6 +83,9 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   #nextScanAtMs = -Infinity;
   /** The wall times at which the last two scans started, newest first. */
   #scannedAtMs: readonly (number | undefined)[] = [];
+  #liveLogs: ReadonlySet<string> = new Set();
+  /** Whether a queued file was not found under its name since the queue was last empty. */
+  #hasMissedFile = false;
   #isIdle = false;
   /** Whether the reader has been idle, and has found a file since then. */
   #hasSettled = false;
@@ -108,7 +112,11 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     const wasSingleFile =
       (positions.get(ARCHIVES_SPLIT) as ArchiveList | undefined)?.isSingleFile ??
       positions.has(basename(settings.directory));
-    this.#listing = new FileListing(this.#disk, settings, wasSingleFile);
+    this.#listing = new FileListing(
+      this.#disk,
+      { ...settings, skipsDates: skipsDates(positions) },
+      wasSingleFile,
+    );
     this.#archives = new LogArchives(this.#disk, this.#listing, clock, context);
     this.#scanner = new FileScan(this.#disk, this.#listing, this.#archives);
     this.#isOurs = ({ split }) => subtasks === 1 || keyGroup(familyOf(split), subtasks) === subtask;
@@ -148,6 +156,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
           if (this.#followsClock) yield* this.#reportCaughtUp();
           await pause(this.#clock, pollMs, [this.#signal]);
           this.#nextScanAtMs = -Infinity;
+          this.#hasMissedFile = false;
         }
       }
     } finally {
@@ -174,6 +183,10 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
       file.version = undefined;
       this.#queue.delete(file);
       this.#nextScanAtMs = -Infinity;
+      // A directory that changes faster than it is scanned is polled, and not scanned in a loop.
+      const { follow, pollMs } = this.#settings;
+      if (follow && this.#hasMissedFile) await pause(this.#clock, pollMs, [this.#signal]);
+      this.#hasMissedFile = true;
       return;
     }
     this.#open.delete(file);
@@ -277,7 +290,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
         if (entry?.id !== position.id) return undefined;
       }
       const settles = awaitsLastLine ? () => this.#settles(file) : undefined;
-      const input = { source: this.#id, split, name, settles };
+      const input = { source: this.#id, split, name, settles, isLiveLog: this.#liveLogs.has(name) };
       reading = new FileReading(input, handle, fingerprint, position, settings);
       return reading;
     } finally {
@@ -317,6 +330,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     const plan = planFiles(changes);
     const gone = plan.gone.map(({ split }) => this.#files.get(split)!);
     const names = new Set(changes.files.map(({ name }) => name));
+    if (this.#awaitsLastLines) this.#liveLogs = liveLogs([...changes.unchanged.keys(), ...names]);
     for (const file of gone.filter(this.#isOurs)) {
       yield* this.#drain(file);
       await this.#checkRemoved(file, names.has(file.name), plan.assigned);
@@ -347,7 +361,15 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     isReplaced: boolean,
     assigned: readonly Assignment[],
   ): Promise<void> {
-    const { at, head, isEnd, missingSinceMs, rotatedFrom = name } = position;
+    const { at, head, isEnd, hasOpenLine, missingSinceMs, rotatedFrom = name } = position;
+    if (hasOpenLine && missingSinceMs === undefined && (await this.#listing.isWanted(name))) {
+      emitWarning(
+        "QUORATE_STREAM_SKIPPED_FILES",
+        `the source ${this.#id} has not read the last line of ${name}: it had no line end, and the ` +
+          'file is gone. If such files are finished, set lastLine to "read"',
+        { source: this.#id, count: 1 },
+      );
+    }
     if (isEnd || missingSinceMs !== undefined || (isReplaced && at === 0)) return;
     const isWanted =
       (await this.#listing.isWanted(name)) || (await this.#listing.isWanted(rotatedFrom));

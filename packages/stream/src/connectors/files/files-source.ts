@@ -47,9 +47,9 @@ export interface FilesSourceOptions<T> {
    * it then grows, the next run reads the whole line again. `"wait"` leaves it for the next run.
    *
    * @default Without stored checkpoints, the line is read at once. With them, the line of a log,
-   * whose name ends with `log`, `.out` or `.err`, waits until the log is rotated. That of any other
-   * file is read once the file has not changed for `settledAfterMs`; if it then grows, the source
-   * fails with `position-lost`.
+   * such as `app.log`, `access_log`, `syslog`, `app.out` or `app.err`, waits until the log is rotated
+   * or has a successor with a later date. That of any other file is read once the file has not
+   * changed for `settledAfterMs`; if it then grows, the source fails with `position-lost`.
    */
   readonly lastLine?: "read" | "wait";
   /** Interval between checks for new and grown files with `follow`, in ms. @default 1000 */

@@ -17,6 +17,18 @@ export interface ArchiveList {
   readonly logs: readonly (readonly [log: string, checksums: readonly number[]])[];
   /** Whether the source reads a single file. Absent in the lists of 0.3.0, which are incomplete. */
   readonly isSingleFile?: boolean;
+  /**
+   * Set if a version that did not read dated subdirectories started the source. They may hold files
+   * that it has read and forgotten, so only `recursive` selects them.
+   */
+  readonly skipsDates?: boolean;
+}
+
+/** Returns `ArchiveList.skipsDates` for a source that resumes from these positions. */
+export function skipsDates(positions: SourceContext["positions"]): boolean {
+  const list = positions.get(ARCHIVES_SPLIT) as ArchiveList | undefined;
+  if (list) return list.skipsDates ?? list.isSingleFile === undefined;
+  return positions.values().some((position) => position && !("name" in Object(position)));
 }
 
 /** The file system's clock may be behind the source's by this much. */
@@ -75,9 +87,11 @@ export class LogArchives {
     if (this.#context.subtask > 0) return;
     const logs = [...this.#checksums].map(([log, checksums]) => [log, [...checksums]] as const);
     const { isSingleFile } = this.#listing;
-    this.#unstored = { listedAtMs: this.#listedAtMs, logs, isSingleFile };
-    if (this.#context.positions.size > 0) return;
-    if (!isSingleFile)
+    const { positions } = this.#context;
+    const isUpgraded = skipsDates(positions);
+    this.#unstored = { listedAtMs: this.#listedAtMs, logs, isSingleFile, skipsDates: isUpgraded };
+    if (positions.size > 0 && !isUpgraded) return;
+    if (!isSingleFile && !isUpgraded)
       this.#warn(archives, "were rotated before its first run", "select them with matches");
     const directories = await this.#listing.skippedDirectories();
     this.#warn(directories, "are subdirectories", "set recursive to true; false silences this");

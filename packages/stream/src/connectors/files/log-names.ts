@@ -7,6 +7,8 @@ import { uncompressedName } from "@quorate/records/internal";
 
 /** A date such as `20240131` or `2024-01-31`, with any time or number that follows it. */
 const DATE = String.raw`\d{4}-?\d\d-?\d\d(?:[T._:-]?\d)*Z?`;
+/** A date in a file's name, or in directories such as `2024/01/31`. */
+const PATH_DATE = new RegExp(String.raw`${DATE}|\d{4}/\d\d/\d\d(?:/\d\d(?=/))?`, "g");
 /** The date or the number of a rotation: first, last, or before the extension. */
 const STAMP = new RegExp(String.raw`(?:[._-]+${DATE}|\.\d+)(?=(?:\.[a-z]+)?$)|^${DATE}[._-]+`, "i");
 /** Suffixes that common tools give a file until it is complete, and that of a split's name. */
@@ -15,7 +17,7 @@ const TEMPORARY_SUFFIX =
 
 /** Whether a writer is assumed to append to this file until it is rotated. */
 export function isLogName(name: string): boolean {
-  return /(log|\.out|\.err)$/.test(name);
+  return /((^|[^a-z]|sys|mail)log|\.out|\.err)$/.test(name);
 }
 
 /**
@@ -35,6 +37,32 @@ export function earlierNames(name: string): readonly string[] {
 function withoutStamp(base: string): string {
   const last = base.replace(/\.\d{1,3}$/, "");
   return last === base || /\d$/.test(last) ? base.replace(STAMP, "") : last;
+}
+
+/**
+ * Whether a file that has `log` among its earlier names can be taken for a rotation of it. Beside
+ * `orders.csv`, `orders.csv.1` is a rotation, but `orders-2024-01-31.csv` is another export.
+ */
+export function isRotationName(name: string, log: string): boolean {
+  return isLogName(log) || posix.basename(name).startsWith(posix.basename(log));
+}
+
+/** Whether two names differ only in their directory, compression and rotation number. */
+export function areInSeries(first: string, second: string): boolean {
+  const [a, b] = [first, second].map((name) =>
+    uncompressedName(posix.basename(name)).replace(/\.\d{1,3}(?=(\.log)?$)/, ""),
+  );
+  return a === b;
+}
+
+/** Returns the logs whose writer has not moved on to a file with a later date. */
+export function liveLogs(names: Iterable<string>): ReadonlySet<string> {
+  const latest = new Map<string, string>();
+  for (const name of names) {
+    const series = name.replaceAll(PATH_DATE, "\0");
+    if (isLogName(name) && name > (latest.get(series) ?? "")) latest.set(series, name);
+  }
+  return new Set(latest.values());
 }
 
 /** Returns the names that a file may have had before it was rotated into its subdirectory. */

@@ -1,3 +1,4 @@
+import { gzipSync } from "node:zlib";
 import { integerBetween, pick, seededRandom } from "@quorate/runtime";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { FilesReader } from "../../../src/connectors/files/files-reader.ts";
@@ -6,9 +7,11 @@ import type { Batch } from "../../../src/index.ts";
 import { RotatingLog } from "./rotating-log.ts";
 import { SimulatedDisk } from "./simulated-disk.ts";
 
-/** `QUORATE_SEED` applies together with `QUORATE_RUNS`. */
-const FIRST_SEED = process.env["QUORATE_RUNS"] ? Number(process.env["QUORATE_SEED"] ?? 0) : 0;
+/** A failure names its seed. Repeat it with `QUORATE_SEED=N QUORATE_RUNS=1`. */
+const FIRST_SEED = Number(process.env["QUORATE_SEED"] ?? Date.now() % 2 ** 30);
 const RUNS = Number(process.env["QUORATE_RUNS"] ?? 40);
+/** Seeds with races that fewer than one in 500 has. */
+const RARE_SEEDS = [400_874, 510_169, 510_392];
 
 const SELECTIONS = {
   all: {},
@@ -122,7 +125,7 @@ it("each line is committed once, however logs are rotated and wherever runs end"
   const warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
   onTestFinished(() => warnings.mockRestore());
   const failures: string[] = [];
-  for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
+  for (const seed of [...RARE_SEEDS, ...Array.from({ length: RUNS }, (_, at) => FIRST_SEED + at)]) {
     await simulate(seed).catch(({ message, actual = [], expected = [] }) => {
       const lost = [expected].flat().filter((line) => ![actual].flat().includes(line));
       const extra = [actual].flat().length - [expected].flat().length + lost.length;
@@ -150,4 +153,74 @@ it("files that were modified in the future wait for their last lines together", 
   await runs.run({});
   expect(runs.committed).toEqual(["a", "b", "c"]);
   expect(disk.clock.now() - startMs).toBe(3_000);
+});
+
+/** Returns lines that compress badly, so that half of an archive has half of them. */
+function noise(count: number): string {
+  const random = seededRandom(count);
+  return Array.from({ length: count }, () => `${integerBetween(random, 0, 2 ** 30)}\n`).join("");
+}
+
+it("a large archive that is half written fails no run", async () => {
+  const runs = new Runs(SELECTIONS.extension);
+  const text = noise(20_000);
+  runs.disk.write("app.log", text);
+  await runs.run({});
+  runs.disk.rename("app.log", "app.log.1");
+  runs.disk.write("app.log.1.gz", gzipSync(text).subarray(0, 50_000));
+  await runs.run({});
+  expect(runs.committed).toHaveLength(20_000);
+});
+
+it("of two namesakes with a long common start, the longer one is read", async () => {
+  const runs = new Runs({ readBytes: 2 ** 18 });
+  const text = `${"x".repeat(999)}\n`.repeat(1_100);
+  runs.disk.write("a.txt", text);
+  runs.disk.write("a.txt.gz", gzipSync(`${text}last\n`));
+  await runs.run({});
+  expect(runs.committed).toHaveLength(1_101);
+});
+
+it.each([
+  ["orders.csv", "orders-2026-05-02.csv"],
+  ["orders.csv", "orders.2.csv"],
+  ["job-2026-05-01.log.gz", "job-2026-05-02.log"],
+])("after %s, an equal export named %s is read", async (first, second) => {
+  const runs = new Runs({});
+  runs.disk.write(first, first.endsWith(".gz") ? gzipSync("a\n") : "a\n");
+  await runs.run({});
+  runs.disk.write(second, "a\n");
+  await runs.run({});
+  expect(runs.committed).toEqual(["a", "a"]);
+});
+
+it("equal logs that were finished before the first run are each read", async () => {
+  const runs = new Runs({});
+  for (const name of ["app.log", "app.1.log", "app.2.log"]) runs.disk.write(name, "a\n");
+  runs.disk.pass(3_600_000);
+  await runs.run({});
+  expect(runs.committed).toEqual(["a", "a", "a"]);
+});
+
+it.each<[string, string, (disk: SimulatedDisk) => void]>([
+  ["has a successor", "job-2026-05-01.log", (disk) => disk.write("job-2026-05-02.log", "")],
+  ["is renamed to another log", "job.log", (disk) => disk.rename("job.log", "finished.log")],
+])("the last line of a log is read once it %s", async (_, name, finish) => {
+  const runs = new Runs({});
+  runs.disk.write(name, "a\nb");
+  await runs.run({});
+  expect(runs.committed).toEqual(["a"]);
+  finish(runs.disk);
+  await runs.run({});
+  expect(runs.committed).toEqual(["a", "b"]);
+});
+
+it.each(["a\nb", "b"])("the unread last line of a deleted log %j is reported", async (text) => {
+  using warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  const runs = new Runs({});
+  runs.disk.write("job.log", text);
+  await runs.run({});
+  runs.disk.remove("job.log");
+  await runs.run({});
+  expect(String(warnings.mock.lastCall)).toContain("has not read the last line of job.log");
 });
