@@ -1,7 +1,7 @@
 import { appendFile, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { releases, storedData } from "./releases.ts";
 
 const NAMES = {
@@ -28,5 +28,17 @@ it.each(releases("rotated-logs"))(
       }
       expect((await readLogs(root)).toSorted()).toEqual(written.toSorted());
     }
+  },
+);
+
+it.each(releases("upgraded-files"))(
+  "a checkpoint of $release still skips dated subdirectories, and knows of an unread last line",
+  async (recording) => {
+    using warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    const { readLogs } = await import(join(recording.folder, "program.mjs"));
+    const root = await storedData(recording);
+    await rm(join(root, "logs/d.log"));
+    expect(await readLogs(root)).toEqual([]);
+    expect(String(warnings.mock.calls)).toContain("has not read the last line of d.log");
   },
 );
