@@ -39,6 +39,6 @@ it.each(releases("upgraded-files"))(
     const root = await storedData(recording);
     await rm(join(root, "logs/d.log"));
     expect(await readLogs(root)).toEqual([]);
-    expect(String(warnings.mock.calls)).toContain("has not read the last line of d.log");
+    expect(String(warnings.mock.lastCall?.[0])).toContain("has not read the last line of d.log");
   },
 );

@@ -194,7 +194,7 @@ export class FileListing {
   /** An unselected link is no file of its own, and a selected one only if its target is not read. */
   async #withoutLinks(files: readonly ListedFile[]): Promise<readonly ListedFile[]> {
     const selected: ListedFile[] = [];
-    for (const file of files.filter(({ isSelected }) => isSelected)) {
+    for (const file of files.filter((each) => each.isSelected)) {
       // A target that is being rotated may be missing from the listing.
       if (file.entry.target === undefined || !(await this.isWanted(realNameOf(file))))
         selected.push(file);

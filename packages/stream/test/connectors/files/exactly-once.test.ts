@@ -222,5 +222,5 @@ it.each(["a\nb", "b"])("the unread last line of a deleted log %j is reported", a
   await runs.run({});
   runs.disk.remove("job.log");
   await runs.run({});
-  expect(String(warnings.mock.lastCall)).toContain("has not read the last line of job.log");
+  expect(String(warnings.mock.lastCall?.[0])).toContain("has not read the last line of job.log");
 });
