@@ -143,6 +143,9 @@ function onlyStartsAlike(
   if (file.copyOf.length > 0 && file.start.sum!.bytes > knownBytes(known)) return true;
   if (mayBeMadeFrom(file, known, names)) return false;
   if (file.name === known.name) return createdAtMs > (missingSinceMs ?? Infinity);
+  // Only renaming can have given the file an unrelated name, and that retains its creation time.
+  const isUnrelated = !file.isSelected && file.logs.length === 0;
+  if (isUnrelated && createdAtMs < (sinceMs ?? -Infinity)) return true;
   return isSameInode(file, own) || createdAtMs > (missingSinceMs ?? sinceMs ?? Infinity);
 }
 

@@ -97,16 +97,11 @@ export class FileScan {
     for (const { name, start, isCompressed, continues } of seen.values())
       if (isCompressed && continues.length > 0) archived.set(start.sum?.crc32, name);
     for (const file of seen.values()) {
-      const own = looseByName.get(file.name);
-      const isInPlace =
-        own &&
-        file.continues.includes(own.split) &&
-        own.position.createdAtMs === file.entry.createdAtMs;
       // An archive is rotated on without the copy that was extracted from it.
       const archive = file.isCompressed ? undefined : archived.get(file.start.sum?.crc32);
       const isRelated = archive && file.logs.length > 0 && areInSeries(archive, file.name);
       const related = isRelated ? [archive] : [];
-      const copyOf = isInPlace
+      const copyOf = isInPlace(file, looseByName)
         ? []
         : await this.#originals(file, related, seen, unchanged, looseByName);
       isTorn ||= copyOf === undefined;
@@ -191,7 +186,8 @@ export class FileScan {
       });
       if (!order) return undefined;
       // Of two equal files that are both new, the plain one is read.
-      const isPreferred = !name.startsWith(`${file.name}.`) || isKnown(name);
+      const isRead = unchanged.has(name) || isInPlace(seen.get(name)!, loose);
+      const isPreferred = !name.startsWith(`${file.name}.`) || isRead;
       const isUnfinished = order === "unreadable" && name === plain;
       if (order === "shorter" || isUnfinished || (order === "equal" && isPreferred))
         originals.push(name);
@@ -209,6 +205,13 @@ export class FileScan {
       withFile(this.#disk, this.#listing.path(second), (other) => use(one, other)),
     );
   }
+}
+
+/** Whether a file is the one that was read under its name, and not a later one. */
+function isInPlace(file: SeenFile, loose: ReadonlyMap<string, KnownFile>): boolean {
+  const own = loose.get(file.name);
+  if (!own || !file.continues.includes(own.split)) return false;
+  return own.position.createdAtMs === file.entry.createdAtMs;
 }
 
 /**
