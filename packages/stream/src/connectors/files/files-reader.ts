@@ -178,8 +178,14 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   async *#readNext(): Batches<T> {
     const file = this.#nextFile();
     const reading = this.#open.get(file) ?? (await this.#openFile(file));
-    if (!reading) {
-      // The file was rotated or removed while it waited.
+    if (reading) {
+      this.#open.delete(file);
+      this.#open.set(file, reading);
+    }
+    const mayBeTruncated = this.#settings.follow && !file.position.isCompressed;
+    if (!reading || (mayBeTruncated && !(await reading.isIntact()))) {
+      // The file was rotated, truncated or removed while it waited.
+      await this.#close(file);
       file.version = undefined;
       this.#queue.delete(file);
       this.#nextScanAtMs = -Infinity;
@@ -189,8 +195,6 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
       this.#hasMissedFile = true;
       return;
     }
-    this.#open.delete(file);
-    this.#open.set(file, reading);
     const batch = await this.#read(file, reading);
     // A file that grows as fast as it is read must not starve the others.
     if (reading.isPastOpeningSize && batch.records.length > 0 && this.#queue.delete(file)) {

@@ -11,7 +11,7 @@ import { SimulatedDisk } from "./simulated-disk.ts";
 const FIRST_SEED = Number(process.env["QUORATE_SEED"] ?? Date.now() % 2 ** 30);
 const RUNS = Number(process.env["QUORATE_RUNS"] ?? 40);
 /** Seeds with races that fewer than one in 500 has. */
-const RARE_SEEDS = [400_874, 510_169, 510_392, 540_407, 550_095];
+const RARE_SEEDS = [400_874, 510_169, 510_392, 540_407, 550_095, 600_773];
 
 const SELECTIONS = {
   all: {},
