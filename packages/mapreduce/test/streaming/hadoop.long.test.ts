@@ -33,7 +33,7 @@ const FILES: Readonly<Record<string, string | Buffer>> = {
   "spreadsheets/bom.csv": `\ufeff${SHEET}`,
   "spreadsheets/utf-16le.csv": utf16(`${SHEET}\r\n`),
   "spreadsheets/nested/cr.csv": "city;total\rRome;4\rLima;5\r",
-  "spreadsheets/utf-16le.csv.gz": gzipSync(utf16(SHEET)),
+  "spreadsheets/compressed.csv.gz": gzipSync(utf16(SHEET)),
   "spreadsheets/empty.csv": "",
   "parts/day=1/_type=big order/rows": "1\n",
   "parts/day=2/type=order/rows": "2\n",
