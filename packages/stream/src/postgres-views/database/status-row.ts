@@ -86,7 +86,18 @@ export class StatusRow {
     return { lsn: parseLsn(lsn), timeMs: Number(ms) };
   }
 
-  async checkOwner(sql: Session, { table, oid, sqlName, overwrite }: OutputTable): Promise<void> {
+  async checkOwner(sql: Session, output: OutputTable): Promise<void> {
+    if ((await this.#owns(sql, output)) || output.overwrite) return;
+    if ((await sql.select(`SELECT FROM ${output.sqlName} LIMIT 1`)).length === 0) return;
+    // Another run of these views may have committed its claim and these rows in the meantime.
+    if (await this.#owns(sql, output)) return;
+    throw setupError(
+      `did not write the rows in ${output.table}. To replace them, pass overwrite: true to keep`,
+    );
+  }
+
+  /** Whether these views have claimed the table. Throws if other views have. */
+  async #owns(sql: Session, { table, oid, sqlName }: OutputTable): Promise<boolean> {
     const owners = await sql.select<{ name: string; isOurs: boolean }[]>(`
       SELECT name, name = ${this.#name} AS "isOurs" FROM ${this.#table}
       WHERE ${oid}::regclass = ANY(outputs)`);
@@ -97,11 +108,7 @@ export class StatusRow {
         `UPDATE ${this.#table} SET outputs = array_remove(outputs, ${quoteText(sqlName)})`,
       ]);
     }
-    if (owners.length > 0 || overwrite) return;
-    if ((await sql.select(`SELECT FROM ${sqlName} LIMIT 1`)).length === 0) return;
-    throw setupError(
-      `did not write the rows in ${table}. To replace them, pass overwrite: true to keep`,
-    );
+    return owners.length > 0;
   }
 
   /**
