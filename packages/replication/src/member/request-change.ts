@@ -130,7 +130,8 @@ async function findLeader(
   const { views, problems } = await contacts.findLeader(call.cluster);
   const own = [...views].filter(([peer, view]) => !describeMismatch(call.cluster, peer, view));
   for (const [, view] of own) contacts.follow(view);
-  return { leader: newestView(own)?.leader, problems };
+  // A frozen contact delays the query, and the local log may have learned of a new leader since.
+  return { leader: call.knownLeader?.() ?? newestView(own)?.leader, problems };
 }
 
 /**
@@ -144,9 +145,13 @@ async function abortOnceReplaced(
   recipient: string,
   request: AbortController,
 ): Promise<void> {
+  const nextPoll = (): Promise<void> => pause(link.clock, RESPONSE_MARGIN_MS, [request.signal]);
+  let due = nextPoll();
   for (let polls = 0; polls < 2;) {
-    await pause(link.clock, RESPONSE_MARGIN_MS, [request.signal]);
+    await due;
     if (request.signal.aborted) return;
+    // The interval includes the query, which can be slow.
+    due = nextPoll();
     const { leader = recipient } = await findLeader(link, call);
     polls = leader === recipient ? 0 : polls + 1;
   }
