@@ -1,5 +1,3 @@
-import { randomUUID } from "node:crypto";
-
 const MAX_IDS_PER_MS = 4_096;
 
 let lastMs = 0;
@@ -21,5 +19,5 @@ export function timeOrderedId(): string {
   }
   const time = lastMs.toString(16).padStart(12, "0");
   const count = sequence.toString(16).padStart(3, "0");
-  return `${time.slice(0, 8)}-${time.slice(8)}-7${count}${randomUUID().slice(18)}`;
+  return `${time.slice(0, 8)}-${time.slice(8)}-7${count}${crypto.randomUUID().slice(18)}`;
 }

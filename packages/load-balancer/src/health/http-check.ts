@@ -1,5 +1,3 @@
-import { request as httpRequest } from "node:http";
-import { request as httpsRequest } from "node:https";
 import type { ConnectionOptions, SecureContextOptions } from "node:tls";
 import { is, type OptionRules, secret } from "@quorate/runtime/options/internal";
 import { endpointUrl, tlsServerName } from "../endpoint-origin.ts";
@@ -46,7 +44,11 @@ export function httpCheck(options: HttpCheckOptions = {}): HealthCheck {
   return async (endpoint, signal) => {
     const status = await new Promise<number>((resolve, reject) => {
       const url = new URL(path, endpointUrl(endpoint));
-      const send = url.protocol === "https:" ? httpsRequest : httpRequest;
+      // An import of `node:http` would load Node's copy of undici into every user of the balancer.
+      const { request: send } =
+        url.protocol === "https:"
+          ? process.getBuiltinModule("node:https")
+          : process.getBuiltinModule("node:http");
       const servername = tlsServerName(url.origin);
       const secure = { ...(servername !== undefined && { servername }), ...tls };
       const requestOptions = { ...secure, method, headers, signal, agent: false };

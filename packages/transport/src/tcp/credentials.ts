@@ -1,5 +1,5 @@
 import { constants, createPrivateKey, X509Certificate } from "node:crypto";
-import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
+import type { SecureContext, SecureContextOptions } from "node:tls";
 import { is, required, type Rule, secret } from "@quorate/runtime/options/internal";
 import { TransportError } from "../transport-error.ts";
 import { expiryMs, isSignedBy, nameProblem, subjectOf, validityProblem } from "./certificate.ts";
@@ -64,6 +64,7 @@ export class Credentials {
     this.certificate = chain[0];
     // Renegotiation could replace a peer's certificate after it was verified.
     const options = { ...pem, secureOptions: constants.SSL_OP_NO_RENEGOTIATION };
+    const { createSecureContext } = process.getBuiltinModule("node:tls");
     this.secureContext = orInvalid("OpenSSL rejects tls", () => createSecureContext(options));
     this.serverOptions = options;
     this.#chain = chain;

@@ -4,7 +4,8 @@
  * TLS sockets are created with `rejectUnauthorized: false`, because Node.js would otherwise destroy
  * a socket before its certificate can be read for a diagnostic. OpenSSL still verifies the chain.
  * The functions here check its result with `verifyPeer`, and pass on only sockets that are
- * verified.
+ * verified. `node:tls` is loaded on first use, because an import of it also reads all root
+ * certificates.
  */
 import {
   connect,
@@ -14,7 +15,6 @@ import {
   type Server,
   type Socket,
 } from "node:net";
-import { connect as connectTls, createServer as createTlsServer } from "node:tls";
 import type { TcpAddress } from "./address.ts";
 import { type CertificateProblem, verifyPeer } from "./certificate.ts";
 import type { Credentials } from "./credentials.ts";
@@ -30,7 +30,7 @@ export function dial(
   onReady: () => void,
 ): Socket {
   if (!credentials) return connect({ host, port, lookup, noDelay: true }, onReady);
-  const socket = connectTls({
+  const socket = process.getBuiltinModule("node:tls").connect({
     host,
     port,
     lookup,
@@ -69,7 +69,7 @@ export function createListener(
     rejectUnauthorized: false,
     handshakeTimeout: handshakeTimeoutMs,
   };
-  return createTlsServer(options, (socket) => {
+  return process.getBuiltinModule("node:tls").createServer(options, (socket) => {
     const problem = verifyPeer(socket);
     if (problem) events.onUntrusted(socket, problem);
     else events.onSocket(socket.setNoDelay(true));
