@@ -73,7 +73,7 @@ export class DataStream<T> {
   /**
    * Replaces each record with any number of records. A function with one parameter returns them as
    * an array or another iterable. A function with two parameters passes each of them to `emit`
-   * before it returns, and must not return them.
+   * before it returns, and its return value is ignored.
    */
   flatMap<Out>(
     transform: (value: T, emit: (value: Out) => void) => Iterable<Out> | void,

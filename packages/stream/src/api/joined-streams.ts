@@ -9,7 +9,7 @@ import type { GraphInput } from "../graph/graph.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { validate } from "../base/stream-error.ts";
 import { WindowedStream } from "./windowed-stream.ts";
-import { checkingFirstResult } from "../base/check-results.ts";
+import { rejectingPromises } from "../base/check-results.ts";
 
 interface KeyedInput<K, T> {
   readonly input: GraphInput;
@@ -98,7 +98,7 @@ export class JoinedWindows<K extends Key, Left, Right> {
    */
   apply<Out>(join: (left: Left, right: Right, window: KeyedWindow<K>) => Out): DataStream<Out> {
     checkFunction("apply", join);
-    join = checkingFirstResult("apply", join);
+    join = rejectingPromises("apply", join);
     return this.coGroup<Out>((lefts, rights, window, emit) => {
       for (const left of lefts) for (const right of rights) emit(join(left, right, window));
     });
@@ -117,7 +117,7 @@ export class JoinedWindows<K extends Key, Left, Right> {
     ) => void,
   ): DataStream<Out> {
     checkEmits("coGroup", group, "lefts, rights, window, emit");
-    group = checkingFirstResult("coGroup", group);
+    group = rejectingPromises("coGroup", group);
     return this.#windows.process<Out>((elements, window, emit) => {
       const lefts: Left[] = [];
       const rights: Right[] = [];

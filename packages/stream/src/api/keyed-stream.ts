@@ -30,7 +30,7 @@ import { countEvictor } from "../core/windows/evictors.ts";
 import { countOrEndTrigger, countTrigger, everyCountTrigger } from "../core/windows/triggers.ts";
 import { BroadcastConnectedStreams, BroadcastStream } from "./broadcast-stream.ts";
 import { checkFunction } from "../base/check-function.ts";
-import { checkingFirstResult, sameKeyType } from "../base/check-results.ts";
+import { rejectingPromises, sameKeyType } from "../base/check-results.ts";
 import { ConnectedKeyedStreams } from "./connected-streams.ts";
 import type { DataStream } from "./data-stream.ts";
 import type { GraphInput } from "../graph/graph.ts";
@@ -85,7 +85,7 @@ export class KeyedStream<K extends Key, T> {
   ): DataStream<unknown> {
     checkAggregate(aggregate);
     checkFunction("the result function of aggregate", withKey);
-    const toOutput = checkingFirstResult("the result function of aggregate", withKey);
+    const toOutput = rejectingPromises("the result function of aggregate", withKey);
     return this.#pipeline.operator<unknown>("aggregate", [this.#input], (context, next) => [
       new RollingOperator(context, next, this.#keyOf, {
         add: (before: Acc | undefined, value: T) => accumulate(aggregate, before, value),

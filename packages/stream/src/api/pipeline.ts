@@ -197,7 +197,7 @@ export class Pipeline {
     validate.argument(`the version of state ${state}`, migration?.version, is.integer({ min: 2 }));
     checkFunction(`migrate of state ${state}`, Reflect.get(migration, "migrate"));
     const node = this.#nodes[at] as GraphNode;
-    const migrations = { ...node.migrations, [state]: rejectingPromises(state, migration) };
+    const migrations = { ...node.migrations, [state]: checkedMigration(state, migration) };
     this.#nodes[at] = { ...node, migrations };
   }
 
@@ -216,7 +216,7 @@ export class Pipeline {
 }
 
 /** A promise in the state would fail every checkpoint, and the run would restart forever. */
-function rejectingPromises(state: string, migration: StateMigration): StateMigration {
+function checkedMigration(state: string, migration: StateMigration): StateMigration {
   return {
     version: migration.version,
     migrate(value, fromVersion) {

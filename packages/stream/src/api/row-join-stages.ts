@@ -16,7 +16,7 @@ import type { DataStream } from "./data-stream.ts";
 import type { GraphInput } from "../graph/graph.ts";
 import type { Pipeline } from "./pipeline.ts";
 import type { StagedNode } from "../graph/stages.ts";
-import { checkingFirstResult, sameKeyType } from "../base/check-results.ts";
+import { rejectingPromises, sameKeyType } from "../base/check-results.ts";
 
 interface Side<T> {
   readonly input: GraphInput;
@@ -41,7 +41,7 @@ export function addRowJoin<Left, Right, Out>(
 ): DataStream<TableJoinChange<Out>> {
   checkFunction("the function of tableJoin", join);
   const isUnchanged = skipUnchanged ? isDeepStrictEqual : undefined;
-  const pairing = pairRows(checkingFirstResult("the function of tableJoin", join), isUnchanged);
+  const pairing = pairRows(rejectingPromises("the function of tableJoin", join), isUnchanged);
   const ordering = orderResults(isUnchanged);
   const lefts = addRouting(pipeline, left);
   const rights = addRouting(pipeline, right);
@@ -66,9 +66,9 @@ function addRouting<T>(pipeline: Pipeline, { input, keyOf, rows }: Side<T>): Gra
   const { isDeleted, isTruncated } = rows;
   const side: TableRows<T> = {
     idOf,
-    ...(isDeleted && { isDeleted: checkingFirstResult("isDeleted of tableJoin", isDeleted) }),
+    ...(isDeleted && { isDeleted: rejectingPromises("isDeleted of tableJoin", isDeleted) }),
     ...(isTruncated && {
-      isTruncated: checkingFirstResult("isTruncated of tableJoin", isTruncated),
+      isTruncated: rejectingPromises("isTruncated of tableJoin", isTruncated),
     }),
   };
   const byId: GraphInput = {

@@ -16,7 +16,7 @@ import type { GraphInput } from "../graph/graph.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { checkEmits, checkFunction, checkMethods } from "../base/check-function.ts";
 import { StreamError, validate } from "../base/stream-error.ts";
-import { checkingFirstResult } from "../base/check-results.ts";
+import { rejectingPromises } from "../base/check-results.ts";
 
 /** The input and the settings of a window operator. */
 export interface Windowing<K, T> {
@@ -110,7 +110,7 @@ export class WindowedStream<K extends Key, T> {
   ): DataStream<unknown> {
     checkAggregate(aggregate);
     checkFunction("the result function of a window", result);
-    result = checkingFirstResult("the result function of a window", result);
+    result = rejectingPromises("the result function of a window", result);
     const { assigner, evictor } = this.#windowing;
     if (evictor) {
       return this.process((elements, window, emit) => {
@@ -146,7 +146,7 @@ export class WindowedStream<K extends Key, T> {
   /** Calls `process` with all elements of a window. `aggregate` needs less memory. */
   process<Out>(process: WindowFunction<K, T, Out>): DataStream<Out> {
     checkEmits("process", process, "elements, window, emit");
-    process = checkingFirstResult("process", process);
+    process = rejectingPromises("process", process);
     const { evictor, maxElements = MAX_ELEMENTS } = this.#windowing;
     const elements = { maxElements, evictor };
     if (!evictor) {

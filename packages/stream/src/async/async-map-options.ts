@@ -2,7 +2,7 @@ import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { checkFunction } from "../base/check-function.ts";
 import { POSITIVE_OR_INFINITY } from "../base/check-values.ts";
 import { validate } from "../base/stream-error.ts";
-import { checkingFirstResult } from "../base/check-results.ts";
+import { rejectingPromises } from "../base/check-results.ts";
 import type { CallContext } from "./attempt.ts";
 
 /**
@@ -83,6 +83,6 @@ export function checkAsyncOptions<In, Out>(
     maxRetries: 0,
     retryDelayMs: 0,
     ...given,
-    ...(given.onFailure && { onFailure: checkingFirstResult("onFailure", given.onFailure) }),
+    ...(given.onFailure && { onFailure: rejectingPromises("onFailure", given.onFailure) }),
   };
 }

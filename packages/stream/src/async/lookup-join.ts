@@ -4,7 +4,7 @@ import { POSITIVE_OR_INFINITY } from "../base/check-values.ts";
 import type { Channel } from "../core/channels/channel.ts";
 import type { OperatorContext } from "../core/operators/operator-context.ts";
 import { validate } from "../base/stream-error.ts";
-import { checkingFirstResult } from "../base/check-results.ts";
+import { rejectingPromises } from "../base/check-results.ts";
 import {
   ASYNC_RULES,
   type AsyncMapOptions,
@@ -54,7 +54,7 @@ export function checkLookupJoin<T, K, Found, Out>(
   checkFunction("keyOf", keyOf);
   return {
     ...checkAsyncOptions(rest),
-    keyOf: checkingFirstResult("keyOf", keyOf),
+    keyOf: rejectingPromises("keyOf", keyOf),
     lookUp,
     join,
     ...(cache && { cache }),

@@ -34,7 +34,8 @@ export function checkEmits(
   parameters: string,
 ): void {
   checkFunction(name, value);
-  if (value.length >= parameters.split(",").length) return;
+  // A wrapper such as `(...all) => inner(...all)` has the length 0.
+  if (value.length === 0 || value.length >= parameters.split(",").length) return;
   const message = `${name} must take (${parameters}) and call emit; its return value is ignored`;
   throw new StreamError("invalid-option", message);
 }

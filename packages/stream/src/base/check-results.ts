@@ -10,23 +10,21 @@ export function programError(name: string, problem: string): StreamError {
 
 /** @throws {StreamError} `record-failed` */
 export function rejectPromise(name: string, returned: unknown): void {
-  if (!isPromiseLike(returned)) return;
+  if (typeof returned !== "object" || !isPromiseLike(returned)) return;
   throw programError(
     name,
     "it returned a promise, which would not be awaited; use asyncMap to await calls, or discard the promise with void",
   );
 }
 
-/** Wraps a function whose results become records, to apply `rejectPromise` to the first one. */
-export function checkingFirstResult<Arguments extends readonly unknown[], Out>(
+/** Wraps a function whose results become records, to apply `rejectPromise` to each. */
+export function rejectingPromises<Arguments extends readonly unknown[], Out>(
   name: string,
   produce: (...values: Arguments) => Out,
 ): (...values: Arguments) => Out {
-  let isFirst = true;
   return (...values) => {
     const result = produce(...values);
-    if (isFirst) rejectPromise(name, result);
-    isFirst = false;
+    rejectPromise(name, result);
     return result;
   };
 }

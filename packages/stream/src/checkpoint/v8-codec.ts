@@ -1,5 +1,6 @@
 import { isDataView, isMap, isSet } from "node:util/types";
 import { DefaultDeserializer, deserialize, serialize } from "node:v8";
+import { hasMethods } from "../core/state/has-methods.ts";
 import type { StateCodec } from "../core/state/layer.ts";
 import { isObject } from "../core/state/shared-objects.ts";
 
@@ -91,27 +92,3 @@ function ownLoss(value: object): string | undefined {
   const { name } = prototype.constructor;
   return `an instance of ${name} would lose its methods in a checkpoint; store plain data`;
 }
-
-/** Caches `hasMethods`. State uses few distinct prototypes. */
-const known = new WeakMap<object, boolean>();
-
-/** Whether the prototype chain has methods or accessors that decoding would not restore. */
-function hasMethods(prototype: object): boolean {
-  let has = known.get(prototype);
-  if (has === undefined) {
-    const parent: object | null = Object.getPrototypeOf(prototype);
-    const own = Reflect.ownKeys(prototype).some((name) => name !== "constructor");
-    // A prototype without a parent is the `Object.prototype` of some realm.
-    has = parent !== null && !isBuiltIn(prototype) && (own || hasMethods(parent));
-    known.set(prototype, has);
-  }
-  return has;
-}
-
-/** Whether decoding restores this type: JavaScript's built-in types and `Buffer`. */
-function isBuiltIn({ constructor }: object): boolean {
-  return constructor === Buffer || BUILT_IN.test(Function.prototype.toString.call(constructor));
-}
-
-const BUILT_IN =
-  /^function (\w*Array|ArrayBuffer|DataView|Map|Set|Date|RegExp|\w*Error|Number|String|Boolean|BigInt)\(\) \{\s*\[native code\]/;

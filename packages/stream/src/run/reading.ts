@@ -16,7 +16,6 @@ export class Reading {
   readonly #batches: Iterator<Batch<unknown>> | AsyncIterator<Batch<unknown>>;
   readonly #onReady: () => void;
   #isAsync = false;
-  #hasRecords = false;
   #ready: Next | undefined;
   #error: unknown;
 
@@ -81,10 +80,9 @@ export class Reading {
       const message = `source ${this.id} must yield batches such as { records: [...], position }`;
       throw new StreamError("invalid-option", message);
     }
-    if (this.#hasRecords || batch.records.length === 0) return;
-    this.#hasRecords = true;
     // This covers the functions that no source awaits, such as the `decode` of a record format.
-    rejectPromise(`source ${this.id}`, batch.records[0]);
+    const name = `source ${this.id}`;
+    for (const record of batch.records) rejectPromise(name, record);
   }
 
   #read(): Next | undefined {

@@ -101,10 +101,10 @@ describe("a function that returns a promise without being async", () => {
   it("fails the record if it accumulates", async () => {
     const windows = () => timed([1, 2]).window(tumbling(10));
     await expect(run(windows().reduce(promise, () => 1))).rejects.toThrow(
-      "reduce returned a promise",
+      "reduce failed: it returned a promise",
     );
     await expect(run(windows().aggregate({ ...count, add: promise }, () => 1))).rejects.toThrow(
-      "add returned a promise",
+      "add failed: it returned a promise",
     );
   });
 
@@ -279,6 +279,23 @@ describe("accumulators", () => {
     expect(await run(build(timed([1, 2])))).toEqual(expected);
   });
 
+  it("in an instance of a class without methods do not change earlier results", async () => {
+    class Seen extends Set<number> {}
+    class Total {
+      n = 0;
+      seen = new Seen();
+    }
+    const totals = await run(
+      timed([1, 2]).aggregate({
+        create: () => new Total(),
+        add: (total, n) => (total.seen.add(n), addInPlace(total, { n }) as Total),
+        result: (total) => total,
+      }),
+    );
+    expect(totals.map(({ n, seen }) => [n, ...seen].join())).toEqual(["1,1", "3,1,2"]);
+    expect(totals[0]).toBeInstanceOf(Total);
+  });
+
   it("modified in place are not shared between overlapping windows", async () => {
     const windows = createPipeline()
       .from(fromArray(ones()), { watermarks: boundedDisorder(() => 15, 0) })
@@ -339,6 +356,30 @@ describe("promises", () => {
   });
 });
 
+describe.each([[[1, 2, 3]], [[2, 1, 3]], [[3, 1, 2]]])(
+  "with the records in the order %j",
+  (all) => {
+    const promiseFor2 = (value: number): never =>
+      (value === 2 ? Promise.resolve([]) : [value]) as never;
+
+    it.each<[string, () => DataStream<unknown>]>([
+      ["a source", () => from(all.map(promiseFor2))],
+      ["map", () => from(all).map(promiseFor2)],
+      ["filter", () => from(all).filter(promiseFor2)],
+      ["flatMap", () => from(all).flatMap(promiseFor2)],
+      ["add", () => timed(all).aggregate({ ...count, add: (_, value) => promiseFor2(value) })],
+      ["a result", () => timed(all).aggregate(count, promiseFor2)],
+    ])("one promise from %s ends the run under any error policy", async (_, build) => {
+      await expect(collect(build(), { onError: "skip" })).rejects.toThrow("returned a promise");
+    });
+
+    it("flatMap may call emit in an expression", async () => {
+      const twos = from(all).flatMap((value, emit) => [value].map((one) => one === 2 && emit(one)));
+      expect(await run(twos)).toEqual([2]);
+    });
+  },
+);
+
 describe("options that would change the result", () => {
   it.each<[string, () => unknown]>([
     ["keep", () => timed([]).deduplicate({ keep: "frist" as never })],
@@ -381,7 +422,6 @@ describe("a program without a meaningful result", () => {
       "must be milliseconds",
       () => run(timed([1.7e18]).window(sliding(100, 10)).reduce(sum)),
     ],
-    ["record-failed", "returned records", () => run(from([1, 2]).flatMap((n, _index) => [n]))],
   ])("fails with %s: %s", async (code, text, build) => {
     await expect(async () => build()).rejects.toMatchObject({
       code,

@@ -1,7 +1,7 @@
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { checkFunction } from "../../base/check-function.ts";
 import { validate } from "../../base/stream-error.ts";
-import { checkingFirstResult } from "../../base/check-results.ts";
+import { rejectingPromises } from "../../base/check-results.ts";
 import type { CoProcessFactory, CoProcessFunction } from "../operators/co-process.ts";
 import type { JoinContext } from "../operators/function-operator.ts";
 import type { Key } from "../state/key-groups.ts";
@@ -62,7 +62,7 @@ export function intervalJoin<K extends Key, Left, Right, Out>(
   const { fromMs, toMs, outer } = validate.options("intervalJoin", options, RULES);
   validate.argument("toMs", toMs, is.number({ min: fromMs }));
   checkFunction("the function of intervalJoin", join);
-  const joinLeft = checkingFirstResult("the function of intervalJoin", join) as Side<Out>["join"];
+  const joinLeft = rejectingPromises("the function of intervalJoin", join) as Side<Out>["join"];
   return (context) => {
     const sideOf = (name: "left" | "right") => {
       const isOuter = outer === name || outer === "full";

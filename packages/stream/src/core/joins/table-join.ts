@@ -2,7 +2,7 @@ import { is, type OptionRules, required } from "@quorate/runtime/options/interna
 import { checkFunction } from "../../base/check-function.ts";
 import { TIME_DOMAIN } from "../../base/check-values.ts";
 import { validate } from "../../base/stream-error.ts";
-import { checkingFirstResult } from "../../base/check-results.ts";
+import { rejectingPromises } from "../../base/check-results.ts";
 import type { CoProcessFactory } from "../operators/co-process.ts";
 import type { ProcessContext } from "../operators/function-operator.ts";
 import type { Key } from "../state/key-groups.ts";
@@ -73,7 +73,7 @@ export function tableJoin<K extends Key, Left, Right, Out>(
   options: TableJoinOptions,
 ): CoProcessFactory<K, Left, Right, Out> {
   checkFunction("the function of tableJoin", join);
-  join = checkingFirstResult("the function of tableJoin", join);
+  join = rejectingPromises("the function of tableJoin", join);
   const sides = validate.options("tableJoin", options, RULES);
   return (context) => {
     const lefts = new Table<Left>(context, "left records", sides.left);

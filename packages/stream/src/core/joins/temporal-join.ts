@@ -2,7 +2,7 @@ import type { OptionRules } from "@quorate/runtime/options/internal";
 import { checkFunction } from "../../base/check-function.ts";
 import { TTL_OPTION } from "../../base/check-values.ts";
 import { validate } from "../../base/stream-error.ts";
-import { checkingFirstResult } from "../../base/check-results.ts";
+import { rejectingPromises } from "../../base/check-results.ts";
 import type { CoProcessFactory } from "../operators/co-process.ts";
 import type { JoinContext } from "../operators/function-operator.ts";
 import type { Key } from "../state/key-groups.ts";
@@ -42,7 +42,7 @@ export function temporalJoin<K extends Key, Left, Version, Out>(
   options: TemporalJoinOptions,
 ): CoProcessFactory<K, Left, Version, Out> {
   checkFunction("the function of temporalJoin", join);
-  join = checkingFirstResult("the function of temporalJoin", join);
+  join = rejectingPromises("the function of temporalJoin", join);
   const { ttl } = validate.options("temporalJoin", options, RULES);
   return (given) => {
     const context = given as JoinContext<K, Out>;

@@ -1,5 +1,4 @@
-import { isPromiseLike } from "../../base/is-promise-like.ts";
-import { programError, rejectPromise } from "../../base/check-results.ts";
+import { rejectPromise } from "../../base/check-results.ts";
 import { formatValue } from "../../base/check-values.ts";
 import { StreamError } from "../../base/stream-error.ts";
 import type { Channel } from "../channels/channel.ts";
@@ -8,7 +7,6 @@ import { Operator } from "./operator.ts";
 export class MapOperator<In, Out> extends Operator<In, Out> {
   readonly #id: string;
   readonly #transform: (value: In, timestampMs: number) => Out;
-  #isFirst = true;
 
   constructor(id: string, next: Channel<Out>, transform: (value: In, timestampMs: number) => Out) {
     super(next);
@@ -18,14 +16,8 @@ export class MapOperator<In, Out> extends Operator<In, Out> {
 
   record(value: In, timestampMs: number): void {
     const result = this.#transform(value, timestampMs);
-    // Only the first result is checked, because a property lookup on every record is costly.
-    if (this.#isFirst) this.#checkFirst(result);
-    this.next.record(result, timestampMs);
-  }
-
-  #checkFirst(result: Out): void {
-    this.#isFirst = false;
     rejectPromise(this.#id, result);
+    this.next.record(result, timestampMs);
   }
 }
 
@@ -47,7 +39,7 @@ export class FilterOperator<T> extends Operator<T, T> {
 
 /** Interprets a filter's result that is not a boolean. A promise would let every record pass. */
 function isAccepted(returned: unknown): boolean {
-  if (isPromiseLike(returned)) throw returnedPromise("filter");
+  rejectPromise("filter", returned);
   return Boolean(returned);
 }
 
@@ -60,51 +52,32 @@ export class FlatMapOperator<In, Out> extends Operator<In, Out> {
   /** One closure serves all records, so it reads the timestamp from a field. */
   readonly #emit: (value: Out) => void;
   #timestampMs = 0;
-  #hasEmitted = false;
 
   constructor(id: string, next: Channel<Out>, transform: FlatMapFunction<In, Out>) {
     super(next);
     this.#id = id;
     this.#transform = transform;
     this.#takesEmit = transform.length > 1;
-    this.#emit = (value) => {
-      this.#hasEmitted = true;
-      this.next.record(value, this.#timestampMs);
-    };
+    this.#emit = (value) => this.next.record(value, this.#timestampMs);
   }
 
   record(value: In, timestampMs: number): void {
     if (!this.#takesEmit) return this.#emitReturned(value, timestampMs);
     this.#timestampMs = timestampMs;
-    const returned = this.#transform(value, this.#emit);
-    if (returned !== undefined) this.#checkIgnored(returned);
+    rejectPromise(this.#id, this.#transform(value, this.#emit));
   }
 
   #emitReturned(value: In, timestampMs: number): void {
     const returned = (this.#transform as (value: In) => Iterable<Out>)(value);
-    if (!returned?.[Symbol.iterator]) throw notIterable(returned);
+    if (!returned?.[Symbol.iterator]) {
+      rejectPromise(this.#id, returned);
+      throw notIterable(returned);
+    }
     for (const result of returned) this.next.record(result, timestampMs);
   }
-
-  /** Catches `(value, index) => [...]`, written as for an array, and calls that emit too late. */
-  #checkIgnored(returned: Iterable<Out>): void {
-    if (isPromiseLike(returned)) throw returnedPromise("flatMap");
-    if (this.#hasEmitted || !returned || typeof returned !== "object") return;
-    if (Array.isArray(returned) ? returned.length === 0 : !(Symbol.iterator in returned)) return;
-    throw programError(
-      this.#id,
-      "it returned records, but its function has the second parameter emit; call emit, or remove that parameter",
-    );
-  }
-}
-
-function returnedPromise(name: string): StreamError {
-  const message = `the function of ${name} returned a promise; use asyncMap to await calls`;
-  return new StreamError("record-failed", message);
 }
 
 function notIterable(returned: unknown): StreamError {
-  if (isPromiseLike(returned)) return returnedPromise("flatMap");
   return new StreamError(
     "record-failed",
     `the function of flatMap must return an array or iterable, not ${formatValue(returned)}`,

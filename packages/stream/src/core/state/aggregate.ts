@@ -1,5 +1,5 @@
 import { checkMethods } from "../../base/check-function.ts";
-import { isPromiseLike } from "../../base/is-promise-like.ts";
+import { rejectPromise } from "../../base/check-results.ts";
 import { StreamError } from "../../base/stream-error.ts";
 
 /**
@@ -28,7 +28,7 @@ export function accumulate<In, Acc>(
 ): Acc {
   const after = aggregate.add(before === undefined ? aggregate.create() : before, value);
   if (after === undefined && aggregate.create() !== undefined) throw missingReturn("add");
-  if (before === undefined && isPromiseLike(after)) throw promiseAsState("add");
+  rejectPromise("add", after);
   return after;
 }
 
@@ -36,13 +36,8 @@ export function accumulate<In, Acc>(
 export function applyReduce<T>(reduce: (before: T, value: T) => T, before: T, value: T): T {
   const after = reduce(before, value);
   if (after === undefined && value !== undefined) throw missingReturn("reduce");
-  if (typeof after === "object" && isPromiseLike(after)) throw promiseAsState("reduce");
+  rejectPromise("reduce", after);
   return after;
-}
-
-function promiseAsState(name: string): StreamError {
-  const message = `${name} returned a promise, which cannot be stored; use asyncMap to await calls`;
-  return new StreamError("record-failed", message);
 }
 
 export function missingReturn(name: string): StreamError {
