@@ -8,9 +8,9 @@
  * depend on the order of keys, so it survives a `jsonb` or MySQL `JSON` column.
  */
 import { createHash } from "node:crypto";
+import { hasToJson, isOpaque } from "@quorate/runtime/internal";
 import { describeValue, messageOf } from "@quorate/runtime/options/internal";
 import { TransactionsError } from "./transactions-error.ts";
-import { createWarnOnce } from "./warn-once.ts";
 
 /** Maximum size of one value in its stored form. A larger value is rejected. */
 export const MAX_VALUE_BYTES: number = 16 * 1024 * 1024;
@@ -35,19 +35,16 @@ type TypedPart = readonly [path: Path, type: string, exact?: string];
 /** The stored form of `undefined`, which most steps return. */
 const UNDEFINED_TEXT = JSON.stringify({ [VALUE]: null, [TYPES]: [[[], "undefined"]] });
 
-const warnOnce = createWarnOnce();
-
 /**
  * Returns the JSON text from which `decodeValue` restores `value`. Besides JSON values, it supports
  * `undefined`, all numbers and strings, BigInt, Date, Map, Set, Buffer, Uint8Array and ArrayBuffer.
  *
  * An instance of another class is stored as the result of its `toJSON`, or else as its enumerable
- * properties without functions. That emits the process warning `QUORATE_LOSSY_VALUE`.
+ * properties without functions.
  *
- * @param name Names the value in messages, for example `the input of the action "hold"`. Warnings
- * are emitted once per name and class, so do not include an ID.
- * @throws {TransactionsError} `invalid-option`, with the path of a cycle, function or symbol, or if
- * the value exceeds `MAX_VALUE_BYTES`.
+ * @param name Names the value in messages, for example `the input of the action "hold"`.
+ * @throws {TransactionsError} `invalid-option`, with the path of a cycle, function, symbol or object
+ * whose data are not in its properties, or if the value exceeds `MAX_VALUE_BYTES`.
  */
 export function encodeValue(value: unknown, name: string): string {
   if (value === undefined) return UNDEFINED_TEXT;
@@ -180,8 +177,11 @@ class Encoder {
   }
 
   #convertInstance(value: object, className: string): unknown {
-    const how = hasToJson(value) ? "the result of its toJSON()" : "its enumerable properties";
-    if (this.#instances === 0) this.#warn(className, how);
+    if (!hasToJson(value) && isOpaque(value)) {
+      throw this.#reject(
+        `is an instance of ${className}, whose data would be lost; convert it first`,
+      );
+    }
     this.#instances++;
     const data = hasToJson(value) ? value.toJSON() : value;
     let json: unknown;
@@ -228,15 +228,6 @@ class Encoder {
   #count(bytes: number): void {
     this.#bytes += bytes;
     if (this.#bytes > MAX_VALUE_BYTES) throw tooLarge(this.#name);
-  }
-
-  #warn(className: string, how: string): void {
-    warnOnce(
-      "QUORATE_LOSSY_VALUE",
-      `${className} ${this.#name}`,
-      `in ${this.#name}, ${formatPath(this.#path)} is an instance of ${className}. It is stored ` +
-        `and passed on as ${how}, without its class and methods; use plain data instead`,
-    );
   }
 
   #reject(problem: string, cause?: unknown): TransactionsError {
@@ -308,10 +299,6 @@ function isRecord(json: unknown): json is Record<string, unknown> {
 
 function hasTypes(json: unknown): json is Record<string, unknown> {
   return isRecord(json) && TYPES in json;
-}
-
-function hasToJson(value: object): value is { toJSON(): unknown } {
-  return typeof Reflect.get(value, "toJSON") === "function";
 }
 
 function formatPath(path: Path): string {

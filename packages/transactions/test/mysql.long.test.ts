@@ -90,6 +90,8 @@ describe("the settings of a MySQL server", () => {
     [{ version: "5.7.44" }, [/8\.0\.30 or later/]],
     [{ version: "10.4.34-MariaDB", log_bin: "OFF" }, [/10\.5\.2 or later/]],
     [{ version: "10.11.6-MariaDB-log" }, [/log_bin is on/]],
+    [{ binlog_format: "STATEMENT" }, [/set it to ROW/]],
+    [{ binlog_format: "STATEMENT", log_bin: "OFF" }, []],
     [{ version: "what" }, [/or later/]],
     [{ default_storage_engine: "MyISAM" }, [/set it to InnoDB/]],
     [{ innodb_flush_log_at_trx_commit: "2" }, [/innodb_flush_log_at_trx_commit is 2/]],

@@ -1,5 +1,5 @@
 import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtime";
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import {
   decodeParsedValue,
   decodeValue,
@@ -45,8 +45,6 @@ function randomValue(random: Random, depth: number): unknown {
 }
 
 describe("a stored value", () => {
-  afterEach(() => void vi.restoreAllMocks());
-
   it("round-trips, also through a jsonb column", () => {
     const random = seededRandom("values");
     for (let round = 0; round < 300; round++) {
@@ -85,8 +83,12 @@ describe("a stored value", () => {
     expect(() => encode(nested(501))).toThrow("nested 500 levels deep");
   });
 
-  it("loses the class of an instance with one warning", () => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  it.each([new Error("failed"), /a/, new Float32Array(1), new (class Tags extends Set {})([1])])(
+    "is rejected with %o, whose data are not in its properties",
+    (part) => expect(() => encode({ part })).toThrow(/value.part is an instance .* would be lost/),
+  );
+
+  it("retains the data of an instance, without its class", () => {
     class Price {
       toJSON = () => "1.50";
     }
@@ -97,10 +99,6 @@ describe("a stored value", () => {
     const value = { price: new Price(), results: [new Result(), new Result()] };
     const result = { rows: [{ at: new Date(0) }], parsers: [null] };
     expect(decodeValue(encode(value))).toStrictEqual({ price: "1.50", results: [result, result] });
-    expect(warn.mock.calls.map(([message]) => message)).toEqual([
-      expect.stringContaining("value.price is an instance of Price"),
-      expect.stringContaining("value.results[0] is an instance of Result"),
-    ]);
   });
 
   it.each([

@@ -1,3 +1,4 @@
+import { findJsonLoss } from "@quorate/runtime/internal";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { Sink } from "@quorate/stream";
 import { type BytesLike, utf8 } from "../byte-string.ts";
@@ -23,7 +24,7 @@ export interface KvSinkOptions<T> {
   readonly keyOf: (record: T) => string;
   /** Whether a record deletes its key. @default no record does */
   readonly isDeleted?: (record: T) => boolean;
-  /** @default JSON */
+  /** @default JSON. The run fails for a record whose data JSON would lose, as of a `Set` or `NaN`. */
   readonly encode?: (record: T) => BytesLike;
   /**
    * The run's checkpoint store. If it has no checkpoint to resume from, the output of an earlier
@@ -87,6 +88,11 @@ const RULES: OptionRules<KvSinkOptions<never>> = {
  * @throws {KvError} `invalid-option`.
  */
 export function kvSink<T>(options: KvSinkOptions<T>): Sink<T> {
+  return jsonSink(options, (record) => (options.encode ? undefined : record));
+}
+
+/** Same as `kvSink`. `jsonOf` returns the part of a record that is stored as JSON. */
+export function jsonSink<T>(options: KvSinkOptions<T>, jsonOf: (record: T) => unknown): Sink<T> {
   const { store, prefix, keyOf, checkpoints } = validate.options("kvSink", options, RULES);
   return {
     receiptOf: (transaction): Receipt => {
@@ -124,6 +130,9 @@ export function kvSink<T>(options: KvSinkOptions<T>): Sink<T> {
         prepare: (checkpointId): KvTransaction<T> | undefined => {
           newestId = checkpointId;
           if (rows.size === 0) return undefined;
+          // Checked before the checkpoint is durable, because its commit must not fail forever.
+          for (const [key, row] of rows)
+            if (!options.isDeleted?.(row)) requireJson(key, jsonOf(row));
           const transaction = {
             checkpointId,
             subtask,
@@ -151,6 +160,13 @@ function unreserved(key: string): string {
   }
   if (!RESERVED_KEY.test(key)) return key;
   const message = `keyOf returned "${key}", where the sink stores its progress; give the keys a prefix of their own`;
+  throw new KvError("invalid-option", message);
+}
+
+function requireJson(key: string, json: unknown): void {
+  const loss = findJsonLoss(json);
+  if (loss === undefined) return;
+  const message = `cannot write the key "${key}": JSON cannot represent ${loss}; convert it first`;
   throw new KvError("invalid-option", message);
 }
 

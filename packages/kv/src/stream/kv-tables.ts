@@ -5,7 +5,7 @@ import { scan, SCAN_RULES, type ScanOptions } from "../client/scan.ts";
 import { validate } from "../kv-error.ts";
 import { withPrefix } from "../prefix.ts";
 import { utf8 } from "../byte-string.ts";
-import { kvSink, type KvSinkOptions } from "./kv-sink.ts";
+import { jsonSink, type KvSinkOptions } from "./kv-sink.ts";
 
 /** The new value of a table row, which replaces the previous one. */
 export interface TableRow<Table extends string = string> {
@@ -14,7 +14,7 @@ export interface TableRow<Table extends string = string> {
   readonly startMs?: number;
   /** The row's key within the table or window, such as a customer or a district. */
   readonly of?: string;
-  /** Stored as JSON. */
+  /** Stored as JSON. The run fails if JSON would lose data, as of a `Set` or `NaN`. */
   readonly value: unknown;
 }
 
@@ -72,7 +72,7 @@ export class KvTables<Table extends string = string> {
     checkpoints: KvSinkOptions<never>["checkpoints"],
   ): Sink<TableRow<Table>> {
     const { prefix, windows, retentionMs } = this.#options;
-    return kvSink<TableRow<Table>>({
+    const options: KvSinkOptions<TableRow<Table>> = {
       store,
       prefix,
       checkpoints,
@@ -83,7 +83,8 @@ export class KvTables<Table extends string = string> {
         if (newestMs <= retentionMs) return [];
         return windows.map((table) => [`${table}/`, `${table}/${timeKey(newestMs - retentionMs)}`]);
       },
-    });
+    };
+    return jsonSink(options, ({ value }) => value);
   }
 
   /**

@@ -55,6 +55,14 @@ describe("a store as a sink", () => {
     },
   );
 
+  it("rejects a record whose data JSON would lose, before its checkpoint is durable", async () => {
+    const checkpoints = { latest: async () => latest };
+    const plain = kvSink<Count>({ store: kv, prefix: PREFIX, checkpoints, keyOf: ({ of }) => of });
+    const own = await plain.open({ id: "counts", subtask: 0, subtasks: 1 });
+    await own.write([{ of: "north", count: NaN }]);
+    expect(() => own.prepare(1)).toThrow('"north": JSON cannot represent NaN');
+  });
+
   it.each([undefined, "a checkpoint"])(
     "refuses a prefix with keys that no sink wrote (%s)",
     async (checkpoint) => {

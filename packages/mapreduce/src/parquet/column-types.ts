@@ -1,5 +1,5 @@
+import { findJsonLoss } from "@quorate/runtime/internal";
 import type { ParquetWriter } from "hyparquet-writer";
-import { findLoss } from "../codec/json-text.ts";
 import { toDays, toTicks, toUnscaled } from "./stored-integers.ts";
 
 /**
@@ -141,7 +141,7 @@ function spellLargeNumber(_key: string, value: unknown): unknown {
 function toJson(value: unknown): Uint8Array | undefined {
   try {
     const json: string | undefined = JSON.stringify(value, spellLargeNumber);
-    if (json === undefined || value === null || findLoss(value) !== undefined) return undefined;
+    if (json === undefined || value === null || findJsonLoss(value) !== undefined) return undefined;
     return Buffer.from(json);
   } catch {
     // The value contains a cycle.

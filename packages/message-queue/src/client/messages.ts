@@ -1,4 +1,5 @@
 // The public shapes of messages, and their conversion to and from stored records.
+import { findJsonLoss } from "@quorate/runtime/internal";
 import {
   describeKind,
   is,
@@ -39,7 +40,9 @@ export interface NewMessage<T> {
   readonly delayMs?: number;
   /**
    * Prevents duplicates. Nothing is stored while the topic has a job with this ID that is
-   * unfinished, or within its `deduplicateForMs`. From 1 to 1,024 characters.
+   * unfinished, or within its `deduplicateForMs`. After that window, the job's own handler may
+   * reuse the ID, and groups without workers do not hold it once another group has finished the job.
+   * From 1 to 1,024 characters.
    */
   readonly jobId?: string;
   /**
@@ -122,7 +125,10 @@ const MESSAGE_RULES: OptionRules<Partial<NewMessage<unknown> & Message<unknown>>
   signal: is.anything,
 };
 
-/** Encodes values as JSON. `null` is a tombstone. */
+/**
+ * Encodes values as JSON. `null` is a tombstone. Encoding throws `invalid-option` for a value whose
+ * data JSON would lose, such as a `Set`, a `Map` or `NaN`.
+ */
 export function json<T = unknown>(): Codec<T> {
   return {
     encode: (value) => (value === null ? null : Buffer.from(stringify(value))),
@@ -132,12 +138,16 @@ export function json<T = unknown>(): Codec<T> {
 
 function stringify(value: unknown): string {
   let encoded: string | undefined;
+  let loss: string | undefined;
   try {
     encoded = JSON.stringify(value);
+    loss = findJsonLoss(value);
   } catch (cause) {
     const message = `value cannot be encoded as JSON: ${errorMessageOf(cause)}`;
     throw new QueueError("invalid-option", message, { cause });
   }
+  if (loss)
+    throw new QueueError("invalid-option", `JSON cannot represent ${loss}; convert it first`);
   if (encoded !== undefined) return encoded;
   throw new QueueError("invalid-option", `value must be a JSON value, not ${describeKind(value)}`);
 }

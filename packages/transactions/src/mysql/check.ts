@@ -1,5 +1,4 @@
 /** Verifies that a server's settings keep committed and prepared transactions through a crash. */
-import { emitWarning } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { TransactionsError } from "../transactions-error.ts";
 import { errorNumberOf, type MysqlConnection, rowsOf } from "./mysql-client.ts";
@@ -29,8 +28,6 @@ export interface Faults {
 }
 
 /**
- * A setting that endangers only replicas causes a warning, because the server may have none.
- *
  * @returns The reason why the server cannot be used with XA, if there is one.
  * @throws {TransactionsError} `unsuitable` if the server cannot be used at all.
  */
@@ -45,15 +42,7 @@ export async function check(connection: MysqlConnection): Promise<TransactionsEr
     server.push(`XA RECOVER failed (${messageOf(error)}): grant XA_RECOVER_ADMIN on *.*`);
   });
   const faults = [...server, ...xa];
-  if (faults.length === 0) {
-    if (settings["log_bin"] === "ON" && settings["binlog_format"] === "STATEMENT") {
-      const message =
-        "binlog_format is STATEMENT, so XA transactions can deadlock on a replica and stop " +
-        "its replication; set it to ROW";
-      emitWarning("QUORATE_XA_REPLICATION", message);
-    }
-    return undefined;
-  }
+  if (faults.length === 0) return undefined;
   const message = `the server (${settings["version"]}) is unsuitable: ${faults.join("; ")}`;
   const error = new TransactionsError("unsuitable", message);
   if (server.length > 0) throw error;
@@ -85,6 +74,9 @@ export function faultsOf(settings: Readonly<Record<string, string>>): Faults {
     hasBinaryLog &&
       isMariadb &&
       "log_bin is on: MariaDB can then lose an XA commit in a crash; use actions or mysqlUndo()",
+    hasBinaryLog &&
+      settings["binlog_format"] === "STATEMENT" &&
+      "binlog_format is STATEMENT: set it to ROW, or XA transactions can deadlock when the log is replayed",
   ];
   return { server: server.filter(isFault), xa: xa.filter(isFault) };
 }
