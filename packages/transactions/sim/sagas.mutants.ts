@@ -46,14 +46,14 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a pivot that rejects at its timeout counts as failed",
-      file: `${SRC}/unknown-outcome.ts`,
-      original: "|timeout)$",
-      planted: ")$",
+      file: `${SRC}/step-refusal.ts`,
+      original: "error instanceof StepRefusedError",
+      planted: 'error.code === "timeout"',
     },
     {
       bug: "a pivot whose response is lost counts as failed",
       file: `${SRC}/saga-execution.ts`,
-      original: " || isLost",
+      original: " || !refusal",
       planted: "",
     },
     {

@@ -22,11 +22,28 @@ const REPEAT_WITHIN_MS = 10_000;
 /** In some runs, each step of this saga crashes its process until the faults end. */
 const FATAL_ID = "o2";
 const THROWN = [new Error("declined"), "declined", undefined, null, { status: 402 }, 0];
-/** The errors with which clients report a broken connection or a timeout. */
-const LOST = [
-  new TypeError("fetch failed", { cause: { code: "UND_ERR_SOCKET" } }),
-  new Error("cannot charge", { cause: { code: "ECONNRESET" } }),
-  new DOMException("The operation was aborted due to timeout", "TimeoutError"),
+/** `#lostResponse` combines these shapes and fields. None of them states a refusal. */
+const ERROR_SHAPES: readonly (() => unknown)[] = [
+  () => new Error("Command timed out"),
+  () => new SyntaxError("Unexpected token '<'"),
+  () => new TypeError("fetch failed"),
+  () => new AggregateError([{ status: 402 }, new Error("socket hang up")]),
+  () => ({}),
+  () => Object.create(null),
+  () => "declined",
+  () => 402,
+  () => undefined,
+];
+const ERROR_FIELDS: readonly object[] = [
+  {},
+  { code: "ECONNRESET" },
+  { code: "refused" },
+  { code: 402 },
+  { status: 1 },
+  { status: 200 },
+  { status: 429 },
+  { statusCode: 408 },
+  { response: { status: 504 } },
 ];
 const COVERAGE = [
   "finished",
@@ -259,7 +276,7 @@ class SagasRun {
       if (this.#isHealed || !this.#chance(0.05)) return;
       if (!isTimedPivot(call.step)) throw pick(this.#random, THROWN);
       this.#cover("lost response");
-      throw pick(this.#random, LOST);
+      throw this.#lostResponse();
     };
     await this.#sleepUpTo(pick(this.#random, [10, 10, 1_000, 8_000]));
     await link.pass();
@@ -270,6 +287,14 @@ class SagasRun {
     throwSometimes();
     this.#checker.succeeded(call);
     return resultOf(call.step);
+  }
+
+  /** Returns a thrown value of any shape, with a chain of causes. */
+  #lostResponse(): unknown {
+    const thrown = pick(this.#random, ERROR_SHAPES)();
+    if (typeof thrown !== "object" || !thrown) return thrown;
+    const cause = this.#chance(0.3) ? { cause: this.#lostResponse() } : {};
+    return Object.assign(thrown, pick(this.#random, ERROR_FIELDS), cause);
   }
 
   async #serve(process: Process, saga: Saga<Order, object>, exit: AbortSignal): Promise<void> {

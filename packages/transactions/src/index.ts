@@ -67,6 +67,7 @@ export type { SagaMetrics } from "./saga/saga-meter.ts";
 export type { CompensationContext, SagaContext, SagaStep, SagaSteps } from "./saga/saga-steps.ts";
 export type { Saga, SagaOutcome, SagaRunOptions } from "./saga/saga.ts";
 export type { OpenSaga, ResolvedSaga, SagaResolution } from "./saga/sagas.ts";
+export { StepRefusedError } from "./saga/step-refusal.ts";
 export { createTransactions, type Outcome, type Transactions, type Work } from "./transactions.ts";
 export type {
   RunOptions,

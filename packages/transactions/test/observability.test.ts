@@ -3,7 +3,7 @@ import { renderMetrics } from "@quorate/runtime/metrics";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { recordLogs, TraceRecorder } from "@quorate/test-kit/trace-recorder";
 import { expect, it } from "vitest";
-import { createTransactions, type PreparedBranch } from "../src/index.ts";
+import { StepRefusedError, createTransactions, type PreparedBranch } from "../src/index.ts";
 import { ConnectionSource } from "../src/sql/connection-source.ts";
 import { memoryDecisions } from "./memory-decisions.ts";
 
@@ -52,7 +52,7 @@ it("each attempt of a step or compensation is an operation inside its saga's", a
   const order = tx.saga("order", (steps) =>
     steps
       .step("reserve", { run: () => {}, compensate })
-      .step("pay", { run: () => Promise.reject(new Error("declined")) }),
+      .step("pay", { run: () => Promise.reject(new StepRefusedError("declined")) }),
   );
   await clock.until(tracer.as("alice", () => order.run("7", {})));
   expect(new Set(seen)).toEqual(new Set(["alice > saga:run > saga:step"]));

@@ -6,6 +6,7 @@ import {
   type Decisions,
   type SagaContext,
   type SagaSteps,
+  StepRefusedError,
   TransactionsError,
 } from "../src/index.ts";
 import { MAX_CRASHED_TAKEOVERS } from "../src/saga/saga-takeovers.ts";
@@ -223,12 +224,15 @@ describe("a saga", () => {
     expect(() => tx.saga("other", (steps) => steps.step("charge", invalid))).toThrow("timeoutMs");
   });
 
-  it("cannot be defined with a step that is not in the returned list, or a second pivot", () => {
-    const unchained = (steps: SagaSteps<unknown>) => {
-      steps.step("charge", { run: async () => {} });
-      return steps.step("ship", { run: async () => {} });
-    };
-    expect(() => coordinator().saga("order", unchained)).toThrow(/"charge" .* would never run/);
+  it("runs the list that its definition returns, although it has built another", async () => {
+    const saga = coordinator().saga("order", (steps) => {
+      const basic = steps.step("charge", { run: async () => 1 });
+      return { basic, premium: basic.step("gift", { run: async () => 2 }) }["basic"];
+    });
+    expect(await until(saga.run("o1", 1))).toEqual({ kind: "finished", results: { charge: 1 } });
+  });
+
+  it("cannot be defined with a second pivot", () => {
     expect(() => release("charge! mail!")).toThrow('"mail" is a second pivot');
   });
 
@@ -262,7 +266,10 @@ describe("a saga", () => {
             calls.push(`${result?.room} ${results.hotel?.room}`);
           },
         })
-        .step("mail", { run: async ({ results }) => Promise.reject<void>(results.hotel.room) });
+        .step("mail", {
+          run: async ({ results }) =>
+            Promise.reject<void>(new StepRefusedError(`${results.hotel.room}`)),
+        });
     await tx.saga("inferred", define).run("t1", { to: "Rome" });
     expect(calls).toEqual(["4 4"]);
   });
@@ -270,14 +277,16 @@ describe("a saga", () => {
 
 describe("a step without a compensation", () => {
   const error = (fields: object) => Object.assign(new Error("no"), fields);
-  class StripeConnectionError extends Error {}
+  const cyclic = error({});
+  cyclic.cause = cyclic;
 
   it.each([
     new TypeError("fetch failed"),
     new DOMException("too slow", "TimeoutError"),
-    new StripeConnectionError(),
-    new Error("Connection terminated unexpectedly"),
-    new Error("14 UNAVAILABLE: Connection dropped"),
+    new SyntaxError("Unexpected token '<'"),
+    new Error("Command timed out"),
+    cyclic,
+    undefined,
     new TransactionsError("unavailable", "down"),
     error({ cause: error({ cause: error({ code: "ECONNRESET" }) }) }),
     new AggregateError([error({}), error({ code: "ECONNREFUSED" })]),
@@ -290,11 +299,8 @@ describe("a step without a compensation", () => {
     expect(seen).toEqual(Array(3).fill(seen[0]));
   });
 
-  const cyclic = error({});
-  cyclic.cause = cyclic;
-
-  it.each([error({ status: 402 }), error({ code: "unavailable" }), new TypeError("bug"), cyclic])(
-    "fails with any other error, also in a retry (%#)",
+  it.each([error({ status: 402 }), new StepRefusedError("declined")])(
+    "fails with a stated refusal, also in a retry (%#)",
     async (thrown) => {
       const errors = [error({ code: "EPIPE" }), thrown];
       bodies["charge"] = () => Promise.reject(errors.shift());
@@ -820,6 +826,15 @@ describe("a step that crashes its process", () => {
     delete bodies["mail"];
     expect(await release().run()).toMatchObject({ kind: "finished" });
   });
+});
+
+it("a pivot is retried after a plain error, and undoes its saga by a stated refusal", async () => {
+  const errors = [new Error("timed out"), new StepRefusedError("declined", { code: "no-funds" })];
+  bodies["charge"] = () => Promise.reject(errors.shift());
+  const outcome = await release().run();
+  expect(outcome).toMatchObject({ kind: "undone", reason: "declined", code: "no-funds" });
+  expect(calls).toEqual(["hotel", "flight", "charge", "charge", "-flight", "-hotel"]);
+  expect(reported).toEqual([expect.stringMatching(/retried: timed out.*StepRefusedError/)]);
 });
 
 describe("a pivot that gets 409", () => {

@@ -30,7 +30,7 @@ import {
 import { hasCompensation, type NamedStep } from "./saga-steps.ts";
 import type { Takeover } from "./saga-takeovers.ts";
 import { isUnstoredResult, splitResults, type StepAttempt, StepCalls } from "./step-calls.ts";
-import { leavesOutcomeUnknown, mayBeInProgress } from "./unknown-outcome.ts";
+import { refusalIn } from "./step-refusal.ts";
 
 /** A saga that this process has claimed. */
 export interface ClaimedSaga {
@@ -180,10 +180,10 @@ export class SagaExecution {
         return this.#handleLate(step, result ? { result } : { error });
       });
       if (lateResult) return { result: lateResult };
-      const isLost = leavesOutcomeUnknown(error);
-      if (isLost) lostAtMs = clock.now();
-      const isRunning = clock.now() - lostAtMs < IN_PROGRESS_MS && mayBeInProgress(error);
-      const isUnknown = unsettled > 0 || isLost || isRunning;
+      const refusal = refusalIn(error);
+      if (!refusal) lostAtMs = clock.now();
+      const isRunning = refusal === "conflict" && clock.now() - lostAtMs < IN_PROGRESS_MS;
+      const isUnknown = unsettled > 0 || !refusal || isRunning;
       // Throwing retries the step. Returning the error fails it, which starts the compensation.
       if ((isUnknown && !hasCompensation(step.step)) || isPastPivot(progress)) throw error;
       return attempt;
@@ -210,7 +210,9 @@ export class SagaExecution {
       } catch (error) {
         this.#throwIfAborted();
         if (isUnstoredResult(error)) throw await this.#stuck(name, error);
-        environment.report(error, { saga: this.#saga.ref.saga, step: name });
+        const { ref, progress } = this.#saga;
+        const canFail = !progress.failure && !isPastPivot(progress);
+        environment.report(canFail ? inDoubt(name, error) : error, { saga: ref.saga, step: name });
         await this.#storeError(name, error, false);
         beforeRetry?.(error);
         backoff ??= environment.backoff();
@@ -344,6 +346,13 @@ export class SagaExecution {
       this.#environment.report(failure);
     }
   }
+}
+
+function inDoubt(step: string, cause: unknown): TransactionsError {
+  const message =
+    `the step ${describeValue(step)} may have had its effect, and is retried: ` +
+    `${shortMessage(cause)}. To undo the saga, a step must throw a StepRefusedError`;
+  return new TransactionsError("unavailable", message, { cause });
 }
 
 function isLarge(result: StoredResult): boolean {

@@ -44,9 +44,9 @@ export interface CompensationContext<
 export interface SagaStep<Input, Results, Result, Name extends string = never> {
   /**
    * Performs the step. It can run more than once, for example if its process crashes before the
-   * result is stored. A throw fails the step. But if the step has no compensation, and the error or
-   * one of its causes is a network error, a timeout or has the HTTP status 408, 429 or 5xx, the
-   * effect is unknown, and the step is retried.
+   * result is stored. A throw fails a step that has a compensation. Without one, only a
+   * `StepRefusedError` or an HTTP status of 4xx, other than 408, 425, 429 and 499, fails it. After
+   * any other error the effect is unknown, and the step is retried.
    */
   run(context: SagaContext<Input, Results>): Promise<Result>;
   /**
@@ -92,12 +92,6 @@ const STEP: OptionRules<AnyStep> = {
   timeoutMs: is.number({ min: 1, max: Infinity }),
 };
 
-/**
- * The names of all added steps, in one set that is shared by every list built from the same initial
- * list. A name that the final list is missing shows that a result of `step` was discarded.
- */
-const addedNames = new WeakMap<object, Set<string>>();
-
 /** The steps of a saga, in order. Adding a step returns a new list; this one is unchanged. */
 export class SagaSteps<Input, Results extends object = object> {
   readonly all: readonly NamedStep[];
@@ -108,8 +102,7 @@ export class SagaSteps<Input, Results extends object = object> {
 
   /**
    * Adds a step. Its name is stored in the journal, has up to 120 bytes, and must be unique within
-   * the saga. Returns a new list. `Transactions.saga` throws if the definition returns a list from
-   * which an added step is missing.
+   * the saga. Returns a new list, so chain the calls.
    *
    * @throws {TransactionsError} `invalid-option`.
    */
@@ -153,10 +146,7 @@ export class SagaSteps<Input, Results extends object = object> {
         throw invalid(`${label} can have the same key as ${describeValue(other)}; rename one`);
       }
     }
-    const longer = new SagaSteps<Input, never>([...this.all, { name, step, isPivot }]);
-    const added = (addedNames.get(this) ?? new Set<string>()).add(name);
-    addedNames.set(this, added).set(longer, added);
-    return longer;
+    return new SagaSteps<Input, never>([...this.all, { name, step, isPivot }]);
   }
 }
 
@@ -167,17 +157,6 @@ function optionsOf(step: AnyStep): AnyStep {
   const isInstance = prototype !== null && Object.getPrototypeOf(prototype) !== null;
   if (!isInstance && !(Symbol.toStringTag in step)) return step;
   return Object.fromEntries(Object.keys(STEP).map((key) => [key, Reflect.get(step, key)])) as never;
-}
-
-/** @throws {TransactionsError} `invalid-option` if a step was added, but is missing from `steps`. */
-export function requireChained(saga: string, steps: Pick<SagaSteps<unknown>, "all">): void {
-  for (const name of addedNames.get(steps) ?? []) {
-    if (steps.all.some((step) => step.name === name)) continue;
-    throw invalid(
-      `the step ${describeValue(name)} of the saga ${saga} would never run, because it is not in ` +
-        "the returned list. Chain the calls: steps.step(...).step(...)",
-    );
-  }
 }
 
 export function hasCompensation(step: AnyStep): boolean {

@@ -18,7 +18,7 @@ import {
 } from "./saga-journal.ts";
 import { remainingSteps } from "./saga-progress.ts";
 import { CRASH_LOOP, SagaRunner, type SagaState } from "./saga-runner.ts";
-import { type NamedStep, requireChained, SagaSteps } from "./saga-steps.ts";
+import { type NamedStep, SagaSteps } from "./saga-steps.ts";
 import { MAX_CRASHED_TAKEOVERS } from "./saga-takeovers.ts";
 import {
   outcomeOf,
@@ -103,7 +103,6 @@ export class Sagas {
     if (this.#definitions.has(name)) {
       throw new TransactionsError("invalid-option", `the saga ${name} is already defined`);
     }
-    requireChained(name, steps);
     this.#definitions.set(name, steps.all);
     return new Saga<Input, Results>(name, steps, this.#environment);
   }
