@@ -175,8 +175,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a waiting job loses its ID after its window",
       file: "packages/message-queue/src/core/producers.ts",
-      original: "owner && holdsId?.(owner)",
-      planted: "owner && !holdsId",
+      original: "isHeld && holdsId?.(owner)",
+      planted: "isHeld && !holdsId",
     },
     {
       bug: "workers do not keep the order of a key by default",

@@ -64,6 +64,7 @@ const APPEND_JOBS: Fields = {
   digests: is.bytes,
   flags: is.optional(listOf(is.integer({ min: 0, max: 255 }))),
   longDelaysMs: is.optional(listOf(COUNT)),
+  predecessors: is.optional(listOf(orNull(tupleOf(COUNT, COUNT)))),
 };
 const DIGEST: Rule = {
   expected: `${DIGEST_BYTES} bytes`,

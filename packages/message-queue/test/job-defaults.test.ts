@@ -29,13 +29,15 @@ async function withJobs(settings = { groups: ["g"] }) {
       clock.wallTime = () => wallTime() + day * DAY_MS;
       await run(broker.command("forgetIdle", {}));
     },
-    /** Makes the node apply commands as one of 0.2.0 does. */
-    useVersion6: () => {
+    /** Makes the node apply commands as one of 0.2.0 (version 6) or 0.3.0 (version 7) does. */
+    useVersion: (version) => {
       const { raft } = broker;
       const propose = raft.propose.bind(raft);
-      broker.state.agreedVersion = 6;
+      broker.state.agreedVersion = version;
       broker.command = async (name, argument) => {
-        const { result } = await propose(pack([name, clock.wallTime(), argument, 6, 6]));
+        const { result } = await propose(
+          pack([name, clock.wallTime(), argument, version, version]),
+        );
         return unpack(result).value;
       };
       return () => delete broker.command;
@@ -58,14 +60,75 @@ describe("a job ID", () => {
     expect(runs).toEqual([]);
   });
 
-  it("is free after its window once the last group has finished the job", async () => {
-    const { publish, goToDay, work } = await withJobs({ groups: ["g", "h"] });
+  it("is free after its window once the last group with workers has finished the job", async () => {
+    const { publish, goToDay, work, clock } = await withJobs({ groups: ["g", "h"] });
     await publish([1], { jobId: "id" });
     await work();
+    let finish;
+    await work({ group: "h" }, () => new Promise((resolve) => (finish = resolve)));
     await goToDay(2);
     expect(await publish([2], { jobId: "id" })).toMatchObject([{ duplicate: true }]);
-    await work({ group: "h" });
+    finish();
+    await clock.advance(100);
     expect(await publish([3], { jobId: "id" })).toMatchObject([{ offset: 1 }]);
+  });
+
+  it.each([false, true])("is not held by a renamed group, with replace %j", async (replace) => {
+    const { publish, goToDay, work, run, runs } = await withJobs({ groups: ["old", "g"] });
+    await publish([1], { jobId: "id", replace });
+    await run((await work()).worker.stop());
+    expect(await publish(["early"], { jobId: "id", replace })).toMatchObject([{ duplicate: true }]);
+    await goToDay(2);
+    await publish([2], { jobId: "id", replace });
+    await goToDay(4);
+    expect(await publish(["waiting"], { jobId: "id" })).toMatchObject([{ duplicate: true }]);
+    await work();
+    expect(runs).toEqual([1, 2]);
+  });
+
+  it("of a renamed group does not keep a table full", async () => {
+    const { publish, clock, partition, work } = await withJobs({ groups: ["old", "g"] });
+    await publish([1], { jobId: "first", deduplicateForMs: 1 });
+    await work();
+    partition.jobIdTable.count = MAX_JOB_IDS;
+    await clock.advance(1_000);
+    expect(await publish([2], { jobId: "second" })).toMatchObject([{ kind: "committed" }]);
+  });
+
+  it.each([false, true])("passes to one next run, with replace %j", async (replace) => {
+    const { publish, work, topic, clock, sleep, runs } = await withJobs();
+    const job = { jobId: "id", delayMs: 5_000, deduplicateForMs: 1, replace };
+    await publish([1], job);
+    await work({}, async ({ value, attempt }) => {
+      await sleep(1_000);
+      if (value < 3) await topic.publish({ ...job, value: value + 1 });
+      if (attempt === 1) throw new Error("failed after it had published");
+      runs.push(value);
+    });
+    await clock.advance(5_500);
+    expect(await publish(["outsider"], job)).toMatchObject([{ duplicate: true }]);
+    await clock.advance(30_000);
+    expect(runs).toEqual([1, 2, 3]);
+  });
+
+  it("stops its own handler within its window, as for a page that links to itself", async () => {
+    const { publish, work, topic, runs } = await withJobs();
+    await publish([1], { jobId: "id" });
+    await work({}, async () => runs.push(await topic.publish({ value: 2, jobId: "id" })));
+    expect(runs).toMatchObject([{ duplicate: true }]);
+  });
+
+  it("is held by a renamed group and by a running job in a command of version 7", async () => {
+    const { publish, goToDay, work, useVersion, topic, runs, clock } = await withJobs({
+      groups: ["old", "g"],
+    });
+    useVersion(7);
+    await publish([1], { jobId: "id" });
+    await goToDay(2);
+    await work({}, async () => runs.push(await topic.publish({ value: 2, jobId: "id" })));
+    await clock.advance(100);
+    runs.push(...(await publish([3], { jobId: "id" })));
+    expect(runs).toMatchObject([{ duplicate: true }, { duplicate: true }]);
   });
 
   it("is free after its window if a group that reads ahead has finished the job", async () => {
@@ -98,8 +161,8 @@ describe("a job ID", () => {
   });
 
   it("expires while its job waits in a command of version 6", async () => {
-    const { publish, goToDay, useVersion6 } = await withJobs();
-    useVersion6();
+    const { publish, goToDay, useVersion } = await withJobs();
+    useVersion(6);
     await publish([1], { jobId: "id", delayMs: 7 * DAY_MS });
     await goToDay(2);
     expect(await publish([2], { jobId: "id" })).toMatchObject([{ offset: 1 }]);
@@ -129,8 +192,8 @@ describe("a worker without options", () => {
   });
 
   it("assumes that the unfinished jobs of version 6 have keys", async () => {
-    const { publish, work, queue, run, useVersion6 } = await withJobs();
-    const upgrade = useVersion6();
+    const { publish, work, queue, run, useVersion } = await withJobs();
+    const upgrade = useVersion(6);
     await publish([1]);
     upgrade();
     await publish([2]);
@@ -216,6 +279,15 @@ describe("behind the limit of delayed jobs", () => {
     position.jobs = new Map(upTo(MAX_UNFINISHED_JOBS).map((offset) => [offset, job]));
     expect(await publish([1], { delayMs: HOUR_MS })).toMatchObject([LATE]);
   });
+});
+
+it("a value whose data JSON would lose is not published", async () => {
+  const { topic, run, partition } = await withJobs();
+  await expect(run(topic.publish({ value: { tags: new Set(["a"]) } }))).rejects.toMatchObject({
+    code: "invalid-option",
+    message: expect.stringContaining('a value of type Set in the property "tags"'),
+  });
+  expect(partition.end).toBe(0);
 });
 
 it("a dead letter of a deleted group stays until it is retried in another group", async () => {

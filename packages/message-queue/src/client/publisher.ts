@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { TraceHeaders } from "@quorate/runtime/tracing";
-import { DIGEST_BYTES, JOB_FLAGS, MAX_JOB_IDS } from "../core/job-ids.ts";
+import { DIGEST_BYTES, JOB_FLAGS, MAX_JOB_IDS, type StoredAt } from "../core/job-ids.ts";
 import { MAX_REPLACED_RANGES } from "../core/job-owners.ts";
 import { isDeferrable, MAX_UNFINISHED_JOBS } from "../core/job-reading.ts";
 import { delayMsOf } from "../core/job-state.ts";
@@ -11,6 +11,7 @@ import { keyOf, type PartitionKey, splitKey, type TopicState } from "../core/sta
 import { NEEDS_KEY } from "../core/topics.ts";
 import { LAST_EPOCH } from "../core/transactions.ts";
 import { hasCode, QueueError, type QueueErrorCode } from "../queue-error.ts";
+import { predecessorOf } from "./current-job.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import { type NewMessage, newJobOf, partitionFor } from "./messages.ts";
 import type { QueueClientMetrics } from "./metrics.ts";
@@ -46,6 +47,8 @@ interface Pending {
   readonly traceHeaders: TraceHeaders | undefined;
   readonly partition: number | undefined;
   readonly jobId: string | undefined;
+  /** The job with the same ID whose handler has published this message. */
+  readonly predecessor: StoredAt | null;
   /** The deduplication window, or 0 without a job ID. */
   readonly windowMs: number;
   /** A combination of `JOB_FLAGS`. */
@@ -130,6 +133,7 @@ export class Publisher {
         traceHeaders,
         partition,
         jobId,
+        predecessor: jobId === undefined ? null : predecessorOf(this.#name, jobId),
         windowMs: jobId === undefined ? 0 : windowMsOf(message),
         flags: jobId === undefined ? 0 : flagsOf(message, longDelayMs),
         longDelayMs,
@@ -213,7 +217,7 @@ export class Publisher {
         continue;
       }
       const first = jobId === undefined ? undefined : firstWithId.get(jobId);
-      if (first && !replaces(pending)) {
+      if (first && !replaces(pending) && !pending.predecessor) {
         (first.duplicates ??= []).push(pending);
         continue;
       }
@@ -292,6 +296,9 @@ export class Publisher {
         flags: messages.map(({ flags }) => flags),
       }),
       ...(hasLongDelay && { longDelaysMs: messages.map(({ longDelayMs }) => longDelayMs) }),
+      ...(messages.some(({ predecessor }) => predecessor) && {
+        predecessors: messages.map(({ predecessor }) => predecessor),
+      }),
     };
     const isReplacing = messages.some(replaces);
     if (!isLimited && !isReplacing) return this.#link.call("appendJobs", request, options);

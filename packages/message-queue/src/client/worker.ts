@@ -6,6 +6,7 @@ import { interruptionsOf } from "../core/job-state.ts";
 import { splitKey } from "../core/state.ts";
 import { requireName } from "../core/topics.ts";
 import { QueueError, validate } from "../queue-error.ts";
+import { runAsJob } from "./current-job.ts";
 import { JobRunner } from "./job-runner.ts";
 import { type LeaderLink, sharedController } from "./leader-link.ts";
 import { GROUP_DEFAULTS, GROUP_RULES, type GroupOptions, requireGroupName } from "./membership.ts";
@@ -176,7 +177,8 @@ export function startWorker<T>(
       // Spreading the message instead would be the largest cost of an empty job.
       const job = Object.assign(message, { attempt, interruptions: interruptionsOf(state) });
       const signal = { get: () => run.signal, enumerable: true, configurable: true };
-      return handle(Object.defineProperty(job, "signal", signal) as Job<T>);
+      Object.defineProperty(job, "signal", signal);
+      return runAsJob(topic, job, () => handle(job as Job<T>));
     },
     onChange: () => {
       session.wake();

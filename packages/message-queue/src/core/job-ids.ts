@@ -11,7 +11,7 @@
  *
  * A published ID starts in its window, and a restored one as expired. An ID is released when its
  * job is cancelled or replaced. Pruning removes the released entries, and the expired ones that the
- * caller does not retain. Only the caller knows whether a job is unfinished: see `JobOwners`.
+ * caller does not retain. Only the caller knows whether a job still holds its ID: see `JobOwners`.
  *
  * The table holds fixed-size binary entries instead of a map of strings, because every checkpoint
  * serializes the whole state: copying bytes keeps that fast with a million IDs.

@@ -53,17 +53,24 @@ export class JobOwners {
     return this.#isUnfinished(owner, true, (owner.flags & ~JOB_FLAGS.restored) !== 0);
   }
 
+  /**
+   * Whether a group has finished the job, and only groups without workers have not. Such a group
+   * may never return, as after a rename, so it must not keep the others from getting new jobs.
+   */
+  isLeftToIdleGroups(owner: IdOwner): boolean {
+    const place = this.#placeOf(owner.location[0]);
+    const waiting = place.groups.filter((group) => isUnfinishedIn(group, place, owner, true));
+    const hasWorkers = ({ consumers }: Group): boolean =>
+      consumers.values().some(({ topics }) => topics.includes(place.partition.topic));
+    return waiting.length < place.groups.length && !waiting.some(hasWorkers);
+  }
+
   #isUnfinished(owner: IdOwner, hasFlags: boolean, awaitsWorkers: boolean): boolean {
     const [index, offset] = owner.location;
-    const { key, partition, groups } = this.#placeOf(index);
-    if (offset < partition.start) return false;
-    if (groups.length === 0) return awaitsWorkers;
-    return groups.some(({ positions }) => {
-      const position = positions.get(key);
-      if (position?.jobs?.has(offset)) return true;
-      if (hasFlags && !hasLongDelay(owner) && offset < (position?.ahead?.offset ?? 0)) return false;
-      return offset >= nextOffsetOf(partition, position) && !position?.cancelled?.has(offset);
-    });
+    const place = this.#placeOf(index);
+    if (offset < place.partition.start) return false;
+    if (place.groups.length === 0) return awaitsWorkers;
+    return place.groups.some((group) => isUnfinishedIn(group, place, owner, hasFlags));
   }
 
   /** Whether the job has yet to run, and no worker of any group can have received it. */
@@ -110,6 +117,14 @@ export class JobOwners {
     const groups = [...state.groups.values()].filter((group) => hasJobsIn(state, group, key));
     return (this.#places[index] = { key, partition: partitionOf(state, key), groups });
   }
+}
+
+function isUnfinishedIn(group: Group, place: Place, owner: IdOwner, hasFlags: boolean): boolean {
+  const [, offset] = owner.location;
+  const position = group.positions.get(place.key);
+  if (position?.jobs?.has(offset)) return true;
+  if (hasFlags && !hasLongDelay(owner) && offset < (position?.ahead?.offset ?? 0)) return false;
+  return offset >= nextOffsetOf(place.partition, position) && !position?.cancelled?.has(offset);
 }
 
 function hasLongDelay({ flags }: IdOwner): boolean {

@@ -66,6 +66,11 @@ interface AppendJobs {
   readonly flags?: readonly number[] | undefined;
   /** The delay of each record if it is long, or 0. Versions before 7 ignore them. */
   readonly longDelaysMs?: readonly number[] | undefined;
+  /**
+   * For each record, the job with the same ID whose handler has published it, or null. Versions
+   * before 8 ignore them.
+   */
+  readonly predecessors?: readonly (StoredAt | null)[] | undefined;
 }
 
 interface AppendLimitedJobs extends AppendJobs {
@@ -142,7 +147,12 @@ export function appendLimitedJobs(step: Step, request: AppendLimitedJobs): Appen
 
   const [topicId] = splitKey(key);
   const owners = new JobOwners(state, topicId);
-  const holdsId = step.version >= 7 ? (owner: IdOwner) => owners.holdsId(owner) : undefined;
+  /** Whether the ID is free after its window, even if the job is unfinished. */
+  const yieldsId = (owner: IdOwner, predecessor?: StoredAt | null): boolean =>
+    step.version >= 8 &&
+    (isSameJob(owner.location, predecessor) || owners.isLeftToIdleGroups(owner));
+  const holdsId =
+    step.version >= 7 ? (owner: IdOwner) => owners.holdsId(owner) && !yieldsId(owner) : undefined;
   const added = digests.length / DIGEST_BYTES;
   const table = jobIdsOf(state, topicId, atMs, added, retainsOf(step, key), holdsId);
   const longDelaysMs = step.version >= 7 ? request.longDelaysMs : undefined;
@@ -162,6 +172,7 @@ export function appendLimitedJobs(step: Step, request: AppendLimitedJobs): Appen
     const flags = step.version >= 5 ? (request.flags?.[index] ?? 0) : 0;
     const owner = ownerOfJobId(state, topicId, digest);
     const replaces = (flags & JOB_FLAGS.replaces) !== 0;
+    const isHeld = owner && !yieldsId(owner, request.predecessors?.[index]);
     if (owner && replaces && owners.isUnstarted(owner)) {
       if (late) return late;
       const [oldIndex, oldOffset] = owner.location;
@@ -169,10 +180,10 @@ export function appendLimitedJobs(step: Step, request: AppendLimitedJobs): Appen
       releaseJobId(state, keyOf(topicId, oldIndex), oldOffset, digest);
       replacements.push(index);
       if (oldIndex === partition.index) lag--;
-    } else if (owner && replaces && owners.mayBeUnfinished(owner)) {
+    } else if (isHeld && replaces && owners.mayBeUnfinished(owner)) {
       // A worker may have held the old job, so it stays, and the new one counts as its duplicate.
       return owner.location;
-    } else if (owner && holdsId?.(owner)) {
+    } else if (isHeld && holdsId?.(owner)) {
       return owner.location;
     } else if (limit) {
       return locateJobId(state, topicId, digest, atMs) ?? limit;
@@ -198,6 +209,10 @@ export function appendLimitedJobs(step: Step, request: AppendLimitedJobs): Appen
   };
   rememberBatch(step, partition, header, offset, details);
   return { offset, skipped, ...details };
+}
+
+function isSameJob([partition, offset]: StoredAt, other?: StoredAt | null): boolean {
+  return other?.[0] === partition && other[1] === offset;
 }
 
 /** From version 5 on, an expired ID stays until its job has finished. */

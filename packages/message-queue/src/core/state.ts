@@ -284,7 +284,7 @@ export interface BrokerAddress {
 }
 
 /** The highest version that this node can apply. Log entries without a version have version 1. */
-export const COMMAND_VERSION = 7;
+export const COMMAND_VERSION = 8;
 
 export const MAX_GROUPS = 100_000;
 const MAX_MEMBERS = 1_000;
