@@ -319,7 +319,9 @@ describe("the alerts for jobs", () => {
 
   it("name the command", async () => {
     expect(await viewsOf(having({ deadLetters: 2 }))).toMatchObject({
-      line: expect.stringMatching(/^Degraded: mail has 2 dead letters. Run "jobs dead list mail"/),
+      line: expect.stringMatching(
+        /^Healthy: .* mail has 2 dead letters. Run "jobs dead list mail"/,
+      ),
       page: expect.stringMatching(/^warning: .* mail has 2 dead letters/),
     });
   });

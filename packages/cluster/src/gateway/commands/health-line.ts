@@ -10,7 +10,8 @@ export function healthLine(status: Observed, alerts: readonly Alert[]): string {
   // Skips `down` alerts for processes that are leaving or have left. Such an alert takes some
   // seconds to resolve, and its remedy would advise starting the process again.
   const alert = alerts.find(
-    ({ rule, subject }) => rule !== "down" || !subject || isKnown(subject, status),
+    ({ rule, subject }) =>
+      rule !== "dead-letters" && (rule !== "down" || !subject || isKnown(subject, status)),
   );
   // A diagnosed problem wins over an alert, unless it is only a line that a node has `reported`.
   if (worst && !(alert && worst.kind === "reported")) {
@@ -21,7 +22,10 @@ export function healthLine(status: Observed, alerts: readonly Alert[]): string {
   }
   if (alert) return colored("yellow", `Degraded: ${alert.text}. ${remedyForAlert(alert)}`);
   const state = planned.length === 0 ? "every process is up" : `${planned.join(", ")} as requested`;
-  return colored("green", `Healthy: ${state}, and every store has a leader.`);
+  // Dead letters are failures of the application's jobs, and must not hold up work on the cluster.
+  const letters = alerts.find(({ rule }) => rule === "dead-letters");
+  const note = letters ? ` ${letters.text}. ${remedyForAlert(letters)}` : "";
+  return colored("green", `Healthy: ${state}, and every store has a leader.${note}`);
 }
 
 function isKnown(
