@@ -19,6 +19,7 @@ export {
   defineState,
   openBackup,
   subscribe,
+  withIdempotencyKey,
   withSignal,
 } from "@quorate/replication/replicate";
 export type {

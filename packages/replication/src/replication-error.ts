@@ -35,10 +35,12 @@ import { messageOf, Validator } from "@quorate/runtime/options/internal";
  * - `too-large`: the arguments exceed `log.maxCommandBytes` or `maxRequestBytes`, or the result of
  *   a query 8 MiB. The call was not applied.
  * - `overloaded`: 100,000 calls or about 64 MiB of arguments are pending on this node or client,
- *   every node has `maxClients` clients, or too many timers are pending. The call was not applied.
+ *   every node has `maxClients` clients, or too many timers or idempotency keys are stored. The call
+ *   was not applied.
  * - `out-of-sync`: no node's actions reproduce a call that release 0.2.0 has logged.
  * - `version-mismatch`: the state is newer than this node's code, or its migration failed.
  * - `not-empty`: a backup cannot be restored into a cluster whose state a call has changed.
+ * - `key-reused`: the idempotency key belongs to a call with another action or other arguments.
  */
 export type ReplicationErrorCode =
   | "invalid-option"
@@ -57,7 +59,8 @@ export type ReplicationErrorCode =
   | "overloaded"
   | "out-of-sync"
   | "version-mismatch"
-  | "not-empty";
+  | "not-empty"
+  | "key-reused";
 
 /** Validates the options and arguments of this package. */
 export const validate: Validator = new Validator(
@@ -80,6 +83,7 @@ export class ReplicationError extends QuorateError<ReplicationErrorCode> {
       "overloaded",
       "version-mismatch",
       "not-empty",
+      "key-reused",
     ]);
   }
 

@@ -14,6 +14,7 @@ export {
   defineState,
   openBackup,
   subscribe,
+  withIdempotencyKey,
   withSignal,
 } from "@quorate/replication/replicate";
 export type {

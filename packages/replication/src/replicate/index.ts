@@ -28,6 +28,7 @@ export {
   defineState,
   type Definition,
 } from "./definition/definition.ts";
+export { withIdempotencyKey } from "./protocol/idempotency-key.ts";
 export type { CallMetrics } from "./protocol/pending-calls.ts";
 export type { ReplicateOptions } from "./node/replicate.ts";
 export type {

@@ -8,6 +8,7 @@ import { clockCases } from "./clock-cases.ts";
 import { deploymentCases } from "./deployment-cases.ts";
 import { inMemoryCases } from "./in-memory-cases.ts";
 import { editCases, newVersionCases } from "./edit-cases.ts";
+import { keyCases } from "./key-cases.ts";
 import { A, B, buy, C, createLab, D, type Node, PEERS, second, SoldOut, soupOf } from "./lab.ts";
 import { membershipCases } from "./membership-cases.ts";
 import { propertyCases } from "./property-cases.ts";
@@ -27,6 +28,9 @@ export function replicateCases(consensus: Consensus): void {
   });
   describe("rounds", () => {
     roundCases(consensus);
+  });
+  describe("idempotency keys", () => {
+    keyCases(consensus);
   });
   describe("edited actions", () => {
     editCases(consensus);

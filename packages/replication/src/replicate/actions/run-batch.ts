@@ -1,16 +1,26 @@
 import { ByteWriter } from "../../core/byte-writer.ts";
 import type { Program } from "../definition/definition.ts";
 import type { EmittedEvent } from "../entries/emitted-events.ts";
-import { type Batch, type Call, isTimerCall, OUTCOME, type RanBatch } from "../entries/entry.ts";
+import {
+  type Batch,
+  type Call,
+  hasKey,
+  isTimerCall,
+  OUTCOME,
+  type RanBatch,
+} from "../entries/entry.ts";
+import { bytesOfKey, type StoredKey, type StoredKeys } from "../keys/stored-keys.ts";
 import { PendingState } from "../state/pending-state.ts";
 import { Transaction } from "../state/transaction.ts";
 import type { Timers } from "../timers/timers.ts";
 import { type BatchScope, type CallResult, runCall } from "./run-call.ts";
+import { type RoundKeys, runKeyedCall } from "./run-keyed-call.ts";
 
 /** The committed values that calls start from. */
 export interface Committed {
   readonly state: object;
   readonly timers: Timers;
+  readonly keys: StoredKeys;
   readonly timeMs: number;
 }
 
@@ -19,6 +29,7 @@ export interface RoundScope {
   readonly program: Program;
   readonly pending: PendingState;
   readonly timers: Timers;
+  readonly keys: RoundKeys;
   /** The value of `this.now` in the latest call. */
   timeMs: number;
 }
@@ -33,17 +44,18 @@ interface BatchRules extends Partial<Pick<BatchScope, "begin" | "keepResult" | "
 
 /** Encoded size of the writes of one call. Every replica decodes them in one step. */
 const MAX_WRITE_BYTES = 64 * 1024 * 1024;
-/** Once a batch's writes and events exceed this, its remaining calls are left for another. */
+/** Once a batch's writes, events and keys exceed this, its remaining calls are left for another. */
 const MAX_BATCH_BYTES = 4 * 1024 * 1024;
 
 /** Lets `use` run batches, and then undoes what they did to the state and the timers. */
 export function tentatively<Result>(
   program: Program,
-  { state, timers, timeMs }: Committed,
+  { state, timers, keys: committed, timeMs }: Committed,
   use: (scope: RoundScope) => Result,
 ): Result {
+  const keys = { committed, added: new Map(), retentionMs: program.keyRetentionMs };
   return timers.tentatively(() =>
-    PendingState.over(state, (pending) => use({ program, pending, timers, timeMs })),
+    PendingState.over(state, (pending) => use({ program, pending, timers, keys, timeMs })),
   );
 }
 
@@ -80,16 +92,19 @@ export function runBatch(
   const timerWrites: RanBatch["timers"][number][] = [];
   const events: EmittedEvent[] = [];
   const results: CallResult[] = [];
-  let eventBytes = 0;
+  const keys: StoredKey[] = [];
+  let otherBytes = 0;
   let hasOnlyTimers = true;
   for (const call of calls) {
     const position = results.length;
-    const result = runCall(scope, position);
+    const result = hasKey(call)
+      ? runKeyedCall(scope, position, round.keys)
+      : runCall(scope, position);
     onResult?.(call, result);
     const isListed = result.hasRun && !result.threw && program.actions.has(call[0]);
     const hasChanged = result.hasWrites || !!result.timers?.length;
     outcomes[position] =
-      (result.threw ? OUTCOME.threw : 0) |
+      (result.threw && result.hasRun ? OUTCOME.threw : 0) |
       (result.hasWrites ? OUTCOME.hasWrites : 0) |
       (hasChanged ? OUTCOME.hasChanged : 0) |
       (isListed ? OUTCOME.isListed : 0);
@@ -98,10 +113,14 @@ export function runBatch(
     if (result.timers) for (const write of result.timers) timerWrites.push([position, write]);
     for (const event of result.events ?? []) {
       events.push(event);
-      eventBytes += event.bytes;
+      otherBytes += event.bytes;
+    }
+    if (result.key) {
+      keys.push(result.key);
+      otherBytes += bytesOfKey(result.key);
     }
     results.push(result);
-    const isFull = !isUnlimited && output.writer.length + eventBytes > MAX_BATCH_BYTES;
+    const isFull = !isUnlimited && output.writer.length + otherBytes > MAX_BATCH_BYTES;
     if (isFull || endsEarly?.()) break;
   }
   const ran = {
@@ -112,6 +131,7 @@ export function runBatch(
     writes: output.writer.finish(),
     timers: timerWrites,
     events,
+    ...(calls.some(hasKey) && { keys }),
     changedBy: [...changedBy],
     hasOnlyTimers,
   };

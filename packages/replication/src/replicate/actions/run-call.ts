@@ -6,6 +6,7 @@ import type { EventContext } from "../definition/contexts.ts";
 import type { Program } from "../definition/definition.ts";
 import { type EmittedEvent, EmittedEvents } from "../entries/emitted-events.ts";
 import type { Batch, Call } from "../entries/entry.ts";
+import type { StoredKey } from "../keys/stored-keys.ts";
 import { type ActionResult, requireSynchronous, runAction } from "../state/run-action.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { ValueCopier } from "../state/value-copier.ts";
@@ -34,10 +35,11 @@ export interface BatchScope {
 }
 
 export interface CallResult extends ActionResult {
-  /** False if the call names a timer that cannot fire, for example because it has already run. */
+  /** False for a timer that cannot fire, and for a call whose idempotency key is in use. */
   readonly hasRun: boolean;
   readonly timers?: readonly TimerWrite[] | undefined;
   readonly events?: readonly EmittedEvent[] | undefined;
+  readonly key?: StoredKey | undefined;
 }
 
 /** The timer changes and events of one action. */

@@ -17,6 +17,7 @@ export const REPLICATE_METRICS: MetricTable<
   timers: ["gauge", "Pending timers."],
   failedTimers: ["gauge", "Timers whose action threw."],
   droppedTimers: ["gauge", "Failed timers that were dropped at the limit."],
+  idempotencyKeys: ["gauge", "Stored idempotency keys."],
   clients: ["gauge", "Clients that this node serves."],
   backups: ["counter", "Scheduled backups that this node has written and verified."],
   failedBackups: ["counter", "Attempts at a scheduled backup that have failed on this node."],

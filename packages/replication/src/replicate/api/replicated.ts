@@ -104,8 +104,8 @@ export interface Replicated<
    */
   transferLeadership(to?: NetworkAddress, options?: WaitOptions): Promise<void>;
   /**
-   * Writes the state and its timers to a new file, atomically and durably. It includes every call that has
-   * resolved on any node.
+   * Writes the state, its timers and its idempotency keys to a new file, atomically and durably. It
+   * includes every call that has resolved on any node.
    *
    * @throws {ReplicationError} Same as `read`.
    * @throws {FileSystemError} `already-exists`, or any failure of the disk.
@@ -159,6 +159,8 @@ export interface ReplicatedMetrics extends MemberMetrics, CallMetrics, BackupMet
   readonly failedTimers: number;
   /** Failed timers that were dropped at the limit, before those that remain. */
   readonly droppedTimers: number;
+  /** Stored idempotency keys. */
+  readonly idempotencyKeys: number;
   /** The clients of `connect` that this node serves. */
   readonly clients: number;
 }

@@ -68,9 +68,9 @@ export function writeBackup(
 /** @throws {ReplicationError} `corrupt`. */
 export function readBackup(fileSystem: FileSystem, path: string): Promise<StoredBackup> {
   return withVerified(fileSystem, path, async (body) => {
-    const { header, state, timers } = await decodeImage("backup", body.read());
+    const { header, ...contents } = await decodeImage("backup", body.read());
     const { version, declared, createdAtMs, index, history, lastChange } = header as Header;
-    return { state, timers, version, declared, createdAtMs, index, storeId: history, lastChange };
+    return { ...contents, version, declared, createdAtMs, index, storeId: history, lastChange };
   });
 }
 

@@ -6,7 +6,7 @@ import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { WriteTiming } from "../../driver/write/write-timing.ts";
 import { ReplicationError } from "../../replication-error.ts";
 import type { CallResult } from "../actions/run-call.ts";
-import { type Call, type RanBatch, SMALL_ENTRY_BYTES } from "../entries/entry.ts";
+import { type Call, hasKey, type RanBatch, SMALL_ENTRY_BYTES } from "../entries/entry.ts";
 import { type SentResult, splitResults, unwrap } from "../entries/sent-results.ts";
 import {
   type CallMetrics,
@@ -102,11 +102,11 @@ export class CallQueue {
     return { calls: this.#calls, failedCalls: this.#failedCalls, pendingCalls: this.#pendingCalls };
   }
 
-  call(action: string, given: readonly unknown[]): Promise<unknown> {
-    if (!CALLS.hasSubscribers) return this.#enqueue(action, given, undefined);
+  call(action: string, given: readonly unknown[], key?: string): Promise<unknown> {
+    if (!CALLS.hasSubscribers) return this.#enqueue(action, given, key, undefined);
     const details: OperationDetails["replicate:call"] = { action };
     const timing = new WriteTiming(details, this.#parts.clock);
-    return CALLS.trace(details, () => this.#enqueue(action, given, timing));
+    return CALLS.trace(details, () => this.#enqueue(action, given, key, timing));
   }
 
   /** Proposes a timer. Resolves to undefined if the cluster could not serve the call. */
@@ -132,12 +132,13 @@ export class CallQueue {
   #enqueue(
     action: string,
     given: readonly unknown[],
+    key: string | undefined,
     timing: WriteTiming | undefined,
   ): Promise<unknown> {
     return new Promise((resolve, reject) => {
       this.#parts.readiness.requireRunning();
       this.#calls++;
-      const { call, bytes } = copyCall(action, given, this.#parts.sizeLimit);
+      const { call, bytes } = copyCall(action, given, this.#parts.sizeLimit, key);
       this.#add(call, bytes, { resolve, threw: reject, reject, timing });
     });
   }
@@ -218,9 +219,22 @@ export class CallQueue {
         this.#rejectUnsent();
         continue;
       }
-      await this.#sendBatch(takeBatch(this.#waiting));
+      const calls = takeBatch(this.#waiting);
+      if (!calls.some(({ call }) => hasKey(call))) await this.#sendBatch(calls);
+      else await this.#sendWithKeys(calls);
     }
     this.#sending = undefined;
+  }
+
+  /** Sends the calls once all members are known to store keys, or else returns them to the queue. */
+  async #sendWithKeys(calls: readonly PendingCall[]): Promise<void> {
+    const { keyRefusal, areReleasesUnknown } = this.#parts.peers;
+    if (!keyRefusal && !areReleasesUnknown) return this.#sendBatch(calls);
+    for (const pending of calls)
+      if (keyRefusal && hasKey(pending.call))
+        this.#fail(pending, new ReplicationError("unavailable", keyRefusal));
+    this.#waiting = [...calls.filter(({ isSettled }) => !isSettled), ...this.#waiting];
+    if (!keyRefusal) await pause(this.#parts.clock, RETRY_MS);
   }
 
   #rejectUnsent(): void {

@@ -5,7 +5,7 @@ import { OperationChannel, outsideTraces } from "@quorate/runtime/tracing/intern
 import type { TraceHeaders } from "@quorate/runtime/tracing";
 import { WriteTiming } from "../../driver/write/write-timing.ts";
 import { ReplicationError } from "../../replication-error.ts";
-import type { Call } from "../entries/entry.ts";
+import { type Call, hasKey } from "../entries/entry.ts";
 import { type SentResult, unwrap } from "../entries/sent-results.ts";
 import { encode, LARGEST_REQUEST_BYTES, type Problem } from "../protocol/client-protocol.ts";
 import {
@@ -96,11 +96,16 @@ export class ClientCalls {
     return { calls: this.#calls, failedCalls: this.#failedCalls, pendingCalls: this.#pending.size };
   }
 
-  call(action: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown> {
-    if (!CALLS.hasSubscribers) return this.#enqueue(action, args, signal);
+  call(
+    action: string,
+    args: readonly unknown[],
+    signal?: AbortSignal,
+    key?: string,
+  ): Promise<unknown> {
+    if (!CALLS.hasSubscribers) return this.#enqueue(action, args, signal, key);
     return CALLS.trace({ action }, ({ details, headers }) => {
       const timing = new WriteTiming(details, this.#parts.clock);
-      return this.#enqueue(action, args, signal, { headers, timing });
+      return this.#enqueue(action, args, signal, key, { headers, timing });
     });
   }
 
@@ -108,9 +113,10 @@ export class ClientCalls {
     action: string,
     args: readonly unknown[],
     signal: AbortSignal | undefined,
+    key: string | undefined,
     trace?: CallTrace,
   ): Promise<unknown> {
-    return this.#start(action, args, signal, (pending) => {
+    return this.#start(action, args, signal, key, (pending) => {
       if (trace) pending.trace = trace;
       this.#waiting.push(pending);
       if (!this.#isSending) void outsideTraces(() => this.#sendAll());
@@ -119,9 +125,9 @@ export class ClientCalls {
 
   query(query: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown> {
     const send = (pending: Pending): void => void this.#sendInTurn(pending);
-    if (!QUERIES.hasSubscribers) return this.#start(query, args, signal, send);
+    if (!QUERIES.hasSubscribers) return this.#start(query, args, signal, undefined, send);
     return QUERIES.trace({ query }, ({ details }) =>
-      this.#start(query, args, signal, send).catch((error: unknown) => {
+      this.#start(query, args, signal, undefined, send).catch((error: unknown) => {
         if (signal?.aborted && error === signal.reason) details.isCancelled = true;
         throw error;
       }),
@@ -144,13 +150,14 @@ export class ClientCalls {
     name: string,
     args: readonly unknown[],
     signal: AbortSignal | undefined,
+    key: string | undefined,
     send: (pending: Pending) => void,
   ): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const { clock, timeoutMs, link } = this.#parts;
       this.#calls++;
       signal?.throwIfAborted();
-      const { call, bytes } = copyCall(name, args, SIZE_LIMIT);
+      const { call, bytes } = copyCall(name, args, SIZE_LIMIT, key);
       requireRoom(this.#pending.size, this.#pendingBytes, bytes, () => this.#failedCalls++);
       const { node } = link;
       const timer = clock.setTimer(timeoutMs, () => {
@@ -246,7 +253,9 @@ export class ClientCalls {
         request = encode({ ...message, mayBeSlow: true });
       // A rejection says nothing about an earlier attempt, which another node may have accepted.
       if (!mayBeApplied && reply.kind === "rejected") {
-        const rejected = batch.filter(({ call }) => reply.actions?.includes(call[0]) ?? true);
+        const rejected = batch.filter(({ call }) =>
+          reply.isForKeys ? hasKey(call) : (reply.actions?.includes(call[0]) ?? true),
+        );
         for (const pending of rejected) this.#fail(pending, reply.problem);
       } else await wait();
     } while (mayBeApplied && batch.some((pending) => this.#pending.has(pending)));

@@ -24,6 +24,7 @@ import { ReplicationError, validate } from "../../replication-error.ts";
 import { UNUSED_DEFINITION_RULES } from "../definition/definition.ts";
 import type { ActionEvent } from "../history/action-history.ts";
 import { CLIENT_PREFIX } from "../protocol/client-protocol.ts";
+import { KEY_BINDERS } from "../protocol/idempotency-key.ts";
 import { CALL_METRICS } from "../protocol/pending-calls.ts";
 import { requireOutsideAction } from "../state/run-action.ts";
 import { SUBSCRIBERS } from "../topics/subscribe.ts";
@@ -187,16 +188,20 @@ function createClient({
     return (stopped ??= keepingAlive(clock, () => cleanup.run()));
   };
   const stoppedError = (): Error => new ReplicationError("stopped", "the client was stopped");
-  const callsWith = (signal?: AbortSignal): { actions: object; queries: object } => ({
-    actions: functionsBy((action, args) => {
+  const actionsWith = (signal?: AbortSignal, key?: string): object =>
+    functionsBy((action, args) => {
       requireOutsideAction(action);
       if (stopped) return Promise.reject(stoppedError());
-      return calls.call(action, args, signal);
-    }),
-    queries: functionsBy((query, args) =>
+      return calls.call(action, args, signal, key);
+    });
+  const callsWith = (signal?: AbortSignal): { actions: object; queries: object } => {
+    const actions = actionsWith(signal);
+    KEY_BINDERS.set(actions, (key) => actionsWith(signal, key));
+    const queries = functionsBy((query, args) =>
       stopped ? Promise.reject(stoppedError()) : calls.query(query, args, signal),
-    ),
-  });
+    );
+    return { actions, queries };
+  };
   const unbound = callsWith();
   BINDERS.set(unbound.actions, callsWith);
   SUBSCRIBERS.set(unbound.actions, (...given) => {

@@ -73,6 +73,13 @@ export interface Definition<State extends object, A extends Actions<State>> {
    */
   readonly migrate?: ((state: any, fromVersion: number) => NoInfer<State>) | undefined;
   /**
+   * Time for which an idempotency key is retained after its first call, in milliseconds. A change
+   * applies to later keys.
+   *
+   * @default 86_400_000
+   */
+  readonly keyRetentionMs?: number | undefined;
+  /**
    * Schedules the timers of a new state, for which `fromVersion` is 0, and changes them for each new
    * `version`, after `migrate`. It cannot change the state, and also runs as a trial.
    */
@@ -140,6 +147,7 @@ export interface Program {
   readonly actions: ReadonlyMap<string, Actions<object>[string]>;
   readonly queries: ReadonlyMap<string, Queries<object>[string]>;
   readonly hasEvents: boolean;
+  readonly keyRetentionMs: number;
   readonly version: number;
   readonly migrate: ((state: object, fromVersion: number) => unknown) | undefined;
   readonly setUpTimers:
@@ -154,6 +162,7 @@ export const DEFINITION_RULES: OptionRules<Definition<object, Actions<object>> &
   events: is.anything,
   version: is.integer({ min: 1 }),
   migrate: is.function,
+  keyRetentionMs: is.integer({ min: 1 }),
   setUpTimers: is.function,
 };
 
@@ -172,6 +181,7 @@ export function toProgram<State extends object>(
     queries: functionsByName("queries", queries) as Program["queries"],
     state: copyState(state, "state"),
     hasEvents: definition.events !== undefined,
+    keyRetentionMs: definition.keyRetentionMs ?? 86_400_000,
     version,
     migrate,
     setUpTimers: setUpTimers as Program["setUpTimers"],

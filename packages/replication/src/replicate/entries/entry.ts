@@ -1,4 +1,5 @@
 import { ReplicationError } from "../../replication-error.ts";
+import type { StoredKey } from "../keys/stored-keys.ts";
 import { decodeValue, encodeValue } from "../state/state-codec.ts";
 import type { TimerWrite } from "../timers/timers.ts";
 import type { EmittedEvent } from "./emitted-events.ts";
@@ -7,12 +8,21 @@ import type { SentResults } from "./sent-results.ts";
 /**
  * The name of an action and its arguments. If `timer` is set, the call runs that timer with its
  * stored arguments. Timers run in order of time, and `args` then lists the actions whose timers may
- * be overtaken, because the proposer's code does not have them.
+ * be overtaken, because the proposer's code does not have them. `key` is an idempotency key.
  */
-export type Call = readonly [action: string, args: unknown[], timer?: string];
+export type Call = readonly [
+  action: string,
+  args: unknown[],
+  timer?: string | undefined,
+  key?: string,
+];
 
 export function isTimerCall(call: Call): boolean {
   return call[2] !== undefined;
+}
+
+export function hasKey(call: Call): boolean {
+  return call[3] !== undefined;
 }
 
 /** Calls that were made on one node or client, in their order. Until release 0.2.0, an entry. */
@@ -43,6 +53,7 @@ export interface Checkpoint {
 
 /** The flags that describe how a call ended. */
 export const OUTCOME = {
+  /** Its action threw. A call that was rejected without a complete run has no flag. */
   threw: 1,
   hasWrites: 2,
   /** It changed the state or a timer. */
@@ -65,6 +76,8 @@ export interface RanBatch {
   readonly writes: Uint8Array;
   readonly timers: readonly (readonly [position: number, write: TimerWrite])[];
   readonly events: readonly EmittedEvent[];
+  /** The idempotency keys that it has added. Present if any of its calls has one. */
+  readonly keys?: readonly StoredKey[];
   /** The actions that changed the state or a timer. */
   readonly changedBy: readonly string[];
   /** Whether no call but a timer's changed the state or a timer. */
@@ -136,6 +149,8 @@ export interface Install extends InstallEffects {
   readonly parts: number;
   /** The number of the first frame that holds timers instead of the state, if there are any. */
   readonly timersFrom?: number;
+  /** Whether the last frames hold the idempotency keys of a backup. */
+  readonly hasKeys?: true;
 }
 
 /** The steps by which one replica sends a complete state to all replicas, through the log. */
@@ -163,8 +178,11 @@ export type TransferEntry =
 
 export type Entry = Round | Hold | Declaration | Piece | TransferEntry | Batch | Checkpoint;
 
-/** The first byte of an entry, which distinguishes it from the commands of other state machines. */
-const FORMAT = { calls: 0xa1, writes: 0xa2 };
+/**
+ * The first byte of an entry, which distinguishes it from the commands of other state machines.
+ * Release 0.3.0 would ignore idempotency keys, so an entry with any has a byte that it rejects.
+ */
+const FORMAT = { calls: 0xa1, writes: 0xa2, keys: 0xa3 };
 const KINDS: ReadonlySet<unknown> = new Set<Entry["kind"]>([
   "round",
   "hold",
@@ -179,7 +197,13 @@ const KINDS: ReadonlySet<unknown> = new Set<Entry["kind"]>([
 ]);
 
 export function encodeEntry(entry: Entry): Uint8Array {
-  return encodeValue(entry, FORMAT.writes);
+  return encodeValue(entry, hasKeys(entry) ? FORMAT.keys : FORMAT.writes);
+}
+
+function hasKeys(entry: Entry): boolean {
+  if (entry.kind === "batch") return entry.calls.some(hasKey);
+  if (entry.kind === "round") return entry.batches.some(({ keys }) => keys);
+  return entry.kind === "install" && entry.hasKeys === true;
 }
 
 /** Whether release 0.2.0 or an earlier one wrote the entry. */
@@ -189,7 +213,7 @@ export function isOfCallLog(bytes: Uint8Array): boolean {
 
 /** @throws {ReplicationError} `corrupt`. */
 export function decodeEntry(bytes: Uint8Array): Entry {
-  if (bytes[0] === FORMAT.writes || isOfCallLog(bytes)) {
+  if (bytes[0] === FORMAT.writes || bytes[0] === FORMAT.keys || isOfCallLog(bytes)) {
     const entry = decodeValue(bytes.subarray(1)) as Entry;
     if (KINDS.has(entry.kind)) return entry;
   }

@@ -47,11 +47,11 @@ export class ResultEncoder {
     }
   };
 
-  /** @param results Each returned value must be what `encode` made of it. */
-  finish(results: readonly { hasRun: boolean; threw: boolean; value: unknown }[]): SentResults {
-    const encoded = results.map(({ hasRun, threw, value }) => {
+  /** @param results Each returned value must be what `encode` made of it, or absent. */
+  finish(results: readonly { threw: boolean; value: unknown }[]): SentResults {
+    const encoded = results.map(({ threw, value }) => {
       if (threw) return this.#encodeThrown(value);
-      return hasRun ? (value as Uint8Array) : encodeResult(false, undefined);
+      return (value as Uint8Array | undefined) ?? encodeResult(false, undefined);
     });
     // The details of errors get only the space that the results leave.
     for (const [at, { threw, value }] of results.entries()) {

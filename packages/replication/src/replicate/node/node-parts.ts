@@ -11,6 +11,7 @@ import { FirstRestore } from "../backups/first-restore.ts";
 import { BatchRouter } from "../calls/batch-router.ts";
 import { CallQueue } from "../calls/call-queue.ts";
 import { TimerFiring } from "../calls/fire-timers.ts";
+import { KeyExpiry } from "../calls/key-expiry.ts";
 import type { Program } from "../definition/definition.ts";
 import type { ActionHistory } from "../history/action-history.ts";
 import { History } from "../history/history.ts";
@@ -141,6 +142,7 @@ export function createNodeParts(
   const sizeLimit = { bytes: maxCommandBytes, name: "log.maxCommandBytes" };
   const calls = new CallQueue({ ...shared, router, sizeLimit, version: program.version });
   const firing = new TimerFiring({ ...shared, calls });
+  const keyExpiry = new KeyExpiry({ ...shared, calls });
   const sender = new StateSender(shared);
   const sync = new StateSync({ ...shared, sender, writer });
 
@@ -162,7 +164,7 @@ export function createNodeParts(
     firing,
     sender,
     sync,
-    upkeep: new Upkeep({ ...shared, sync, runner, timers: firing }),
+    upkeep: new Upkeep({ ...shared, sync, runner, timers: firing, keyExpiry }),
     actionListeners: new ActionListeners(shared),
     changeListeners: new ChangeListeners(shared),
     topics,

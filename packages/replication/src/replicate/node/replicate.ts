@@ -113,6 +113,7 @@ export async function replicateWith<
   const given: typeof checked & EventsOption = checked;
   const { state, actions, queries, events, version, migrate, setUpTimers, ...nodeOptions } = given;
   const {
+    keyRetentionMs,
     timeoutMs = 10_000,
     serveClients = false,
     readLocalBeforeReady = false,
@@ -128,6 +129,7 @@ export async function replicateWith<
     events,
     version,
     migrate,
+    keyRetentionMs,
     ...(setUpTimers && { setUpTimers }),
   });
   const clientLimits = serveClients === true ? {} : serveClients || undefined;

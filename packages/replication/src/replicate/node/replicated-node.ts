@@ -20,6 +20,7 @@ import { requireS3Client } from "../backups/backup-store.ts";
 import type { ActionCalls } from "../definition/definition.ts";
 import { type ActionEvent, defer, type StateChange } from "../history/action-history.ts";
 import { serveOperators } from "../operator/serve-operators.ts";
+import { KEY_BINDERS } from "../protocol/idempotency-key.ts";
 import { copyCall } from "../protocol/pending-calls.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import { initialState, migrate } from "../replica/migration.ts";
@@ -73,15 +74,19 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
     this.#parts = parts;
     this.#replica = replica;
     this.#readiness = readiness;
-    const call = (name: string, args: unknown[]): Promise<unknown> => {
+    const call = (name: string, args: unknown[], key?: string): Promise<unknown> => {
       requireOutsideAction(name);
-      return calls.call(name, args);
+      return calls.call(name, args, key);
     };
-    const callers = [...program.actions.keys()].map((name) => [
-      name,
-      (...args: unknown[]) => call(name, args),
-    ]);
-    this.actions = Object.freeze(Object.fromEntries(callers)) as ActionCalls<A>;
+    const actionsWith = (key?: string): object => {
+      const callers = [...program.actions.keys()].map((name) => [
+        name,
+        (...args: unknown[]) => call(name, args, key),
+      ]);
+      return Object.freeze(Object.fromEntries(callers)) as object;
+    };
+    this.actions = actionsWith() as ActionCalls<A>;
+    KEY_BINDERS.set(this.actions, actionsWith);
     const readers = [...program.queries].map(([name, query]) => [
       name,
       async (...given: unknown[]) => {
@@ -222,6 +227,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
       timers: this.#replica.timers.size,
       failedTimers: this.#replica.timers.failed.size,
       droppedTimers: this.#replica.timers.failed.dropped,
+      idempotencyKeys: this.#replica.keys.size,
       clients: server?.clients ?? 0,
     };
     return describeMetrics(metrics, (writer) => {

@@ -3,6 +3,7 @@ import { emitWarning } from "@quorate/runtime/internal";
 import type { ReconfigurableNode } from "../../driver/reconfigurable-log.ts";
 import { ReplicationError } from "../../replication-error.ts";
 import type { TimerFiring } from "../calls/fire-timers.ts";
+import type { KeyExpiry } from "../calls/key-expiry.ts";
 import type { Peers } from "../readiness/peers.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -17,6 +18,7 @@ interface Parts {
   readonly sync: StateSync;
   readonly runner: Runner;
   readonly timers: TimerFiring;
+  readonly keyExpiry: KeyExpiry;
   readonly snapshotAfterIdleMs: number | undefined;
   readonly clock: Clock;
 }
@@ -87,7 +89,7 @@ export class Upkeep {
   }
 
   async #step(): Promise<void> {
-    const { peers, readiness, sync, runner, timers } = this.#parts;
+    const { peers, readiness, sync, runner, timers, keyExpiry } = this.#parts;
     peers.pollIfDue();
     this.#warnAboutClocks();
     // These phases depend on the members' profiles, which end no wait when they arrive.
@@ -95,6 +97,7 @@ export class Upkeep {
     await sync.step();
     runner.step();
     timers.step();
+    keyExpiry.step();
     if (!this.#isSnapshotDue() || this.#isSnapshotting) return;
     this.#isSnapshotting = true;
     void this.snapshot().then(() => (this.#isSnapshotting = false));

@@ -108,9 +108,15 @@ export type Reply =
     }
   /**
    * This attempt applied nothing, and a retry would fail too. With `actions`, only the calls of
-   * those actions are rejected, and the others can be sent again.
+   * those actions are rejected, and with `isForKeys` only those with an idempotency key. The others
+   * can be sent again.
    */
-  | { readonly kind: "rejected"; readonly problem: Problem; readonly actions?: readonly string[] };
+  | {
+      readonly kind: "rejected";
+      readonly problem: Problem;
+      readonly actions?: readonly string[];
+      readonly isForKeys?: true;
+    };
 
 export interface Problem {
   readonly code: ReplicationErrorCode;

@@ -37,10 +37,13 @@ export function copyCall(
   name: string,
   given: readonly unknown[],
   limit?: SizeLimit,
+  key?: string,
 ): { call: Call; bytes: number } {
   const copier = new ValueCopier({ limit });
   const args = given.map((arg, at) => copier.copy(arg, () => `${name}(): arguments[${at}]`));
-  return { call: [name, args], bytes: copier.bytes + name.length + 10 };
+  const bytes = copier.bytes + name.length + 10;
+  if (key === undefined) return { call: [name, args], bytes };
+  return { call: [name, args, undefined, key], bytes: bytes + 3 * key.length };
 }
 
 /** @throws {ReplicationError} `overloaded`, after calling `onFull`. */

@@ -33,6 +33,8 @@ interface Profile {
   readonly timeMs: number;
   /** Absent on release 0.2.0, which is refused. */
   readonly logsWrites?: true | undefined;
+  /** Absent on release 0.3.0, which has no idempotency keys. */
+  readonly storesKeys?: true | undefined;
   /** Whether the node has replayed a log of calls, and may have the wrong state. */
   readonly hasDoubt: boolean;
   /** The longest time that the pending migration has taken on this node. */
@@ -66,6 +68,8 @@ export class Peers {
   readonly #peers = new Map<string, Peer>();
   /** The `migrationMs` of each member. Retained while it is silent, as it is during a migration. */
   readonly #migrationMs = new Map<string, number>();
+  /** The `storesKeys` of each member. Retained while it is silent, as it is during its upgrade. */
+  readonly #storesKeys = new Map<string, boolean>();
   readonly #startedMs: number;
   #ownMigrationMs = 0;
   #hasResponse = false;
@@ -93,6 +97,23 @@ export class Peers {
       .filter(([, { logsWrites }]) => !logsWrites)
       .map(([node]) => node);
     return nodes.map(unsupportedRelease).join("; ") || undefined;
+  }
+
+  /** Why calls with an idempotency key are rejected: their entries would stop a member of 0.3.0. */
+  get keyRefusal(): string | undefined {
+    if (this.#parts.log.machine.keys.size > 0) return undefined;
+    const old = this.#others.find((node) => this.#storesKeys.get(node) === false);
+    return (
+      old &&
+      `the action was not applied, because the member ${old} runs release 0.3.0 of Quorate, which has no idempotency keys; upgrade or remove it`
+    );
+  }
+
+  /** Whether `keyRefusal` may still miss a running member, because this node has just started. */
+  get areReleasesUnknown(): boolean {
+    const { log, clock } = this.#parts;
+    if (log.machine.keys.size > 0 || clock.now() - this.#startedMs > SILENCE_MS) return false;
+    return this.#others.some((node) => !this.#storesKeys.has(node));
   }
 
   get silent(): string[] {
@@ -236,13 +257,16 @@ export class Peers {
     const { version, logsWrites, hasDoubt, migrationMs, backups } = profile;
     const lastContactMs = this.#parts.clock.now();
     this.#migrationMs.set(node, migrationMs);
+    this.#storesKeys.set(node, profile.storesKeys === true);
     this.#peers.set(node, { version, logsWrites, hasDoubt, backups, offset, lastContactMs });
   }
 
   #prune(): void {
     const members = this.#others;
     for (const node of this.#migrationMs.keys()) {
-      if (!members.includes(node)) this.#migrationMs.delete(node);
+      if (members.includes(node)) continue;
+      this.#migrationMs.delete(node);
+      this.#storesKeys.delete(node);
     }
     for (const [node, { lastContactMs }] of this.#peers) {
       if (this.#parts.clock.now() - lastContactMs > SILENCE_MS) this.#peers.delete(node);
@@ -286,6 +310,7 @@ export class Peers {
       version: program.version,
       timeMs: clock.wallTime(),
       logsWrites: true,
+      storesKeys: true,
       hasDoubt: log.machine.doubt !== undefined,
       migrationMs: this.#pendingMigrationMs,
       backups: this.#parts.backupProfile(),

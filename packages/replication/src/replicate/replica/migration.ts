@@ -2,6 +2,7 @@ import type { Clock } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { ReplicationError } from "../../replication-error.ts";
 import { copyState, type Program } from "../definition/definition.ts";
+import type { StoredKey } from "../keys/stored-keys.ts";
 import { isStorableState } from "../state/in-slices.ts";
 import { requireSynchronous } from "../state/run-action.ts";
 import { kindOf } from "../state/value-kind.ts";
@@ -19,6 +20,7 @@ export interface VersionedState extends Lineage {
   readonly state: object;
   readonly version: number;
   readonly timers: readonly ScheduledCall[];
+  readonly keys?: readonly StoredKey[] | undefined;
   /** The names of the declared properties. Release 0.2.0 recorded none. */
   readonly declared: readonly string[] | undefined;
 }
@@ -59,8 +61,8 @@ export async function migrate(
     const kept = declared.filter((name) =>
       [program.state, result].some((one) => Object.hasOwn(one, name)),
     );
-    const { storeId } = old;
-    return { storeId, state: result, version: program.version, timers, declared: kept };
+    const { storeId, keys } = old;
+    return { storeId, keys, state: result, version: program.version, timers, declared: kept };
   } catch (cause) {
     const message = `cannot migrate the state from version ${version} to ${program.version}`;
     throw new ReplicationError("version-mismatch", `${message}: ${messageOf(cause)}`, { cause });

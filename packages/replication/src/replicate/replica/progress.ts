@@ -19,7 +19,7 @@ export interface Progress {
   isRestored?: boolean;
   /** The store ID, under its stored name. A migration, a recovery and a restore all retain it. */
   history?: string;
-  /** Identifies the last change of the state or a timer. Absent while the initial state is unchanged. */
+  /** Identifies the last change of the state, a timer or a key. Absent while the initial state is unchanged. */
   lastChange?: string;
   /**
    * The sum of `sequences`, as long as only timers have made changes. A boolean would not do: an earlier
@@ -39,7 +39,7 @@ const MAX_CALLERS = 10_000;
 
 export function recordBatch(
   progress: Progress,
-  { caller, sequence, timeMs, hasOnlyTimers, changedBy }: Omit<RanBatch, "calls">,
+  { caller, sequence, timeMs, hasOnlyTimers, changedBy, keys }: Omit<RanBatch, "calls">,
 ): void {
   const { sequences } = progress;
   const isUnused = hasOnlyTimers && !isUsed(progress);
@@ -49,7 +49,7 @@ export function recordBatch(
   if (isUnused) progress.timerSequences = sumOf(sequences);
   else if (progress.timerSequences) delete progress.timerSequences;
   progress.timeMs = timeMs;
-  if (changedBy.length > 0) progress.lastChange = `${caller}#${sequence}`;
+  if (changedBy.length > 0 || keys?.length) progress.lastChange = `${caller}#${sequence}`;
 }
 
 /** Whether a call other than a timer's has made a change, or a backup restored. */

@@ -29,6 +29,7 @@ import {
   type TransferEntry,
 } from "../entries/entry.ts";
 import { AppliedRound, type TimerArguments } from "../history/action-history.ts";
+import { StoredKeys } from "../keys/stored-keys.ts";
 import { FrozenState } from "../state/frozen-state.ts";
 import { adjustKeyCount } from "../state/object-facts.ts";
 import { setProperty } from "../state/value-kind.ts";
@@ -84,6 +85,7 @@ export class Replica implements StateMachine {
   readonly #observers: ReplicaObserver[] = [];
   #state: object = {};
   #timers: Timers;
+  #keys = new StoredKeys();
   /** The states that snapshots and backups are reading. */
   readonly #frozen = new Set<FrozenState>();
   #progress: Progress = { index: 0, version: 0, timeMs: 0, sequences: new Map(), verified: 0 };
@@ -101,6 +103,10 @@ export class Replica implements StateMachine {
 
   get timers(): Timers {
     return this.#timers;
+  }
+
+  get keys(): StoredKeys {
+    return this.#keys;
   }
 
   get state(): object {
@@ -193,6 +199,7 @@ export class Replica implements StateMachine {
       index,
       ...lineage,
       timers: this.#timers.all(),
+      keys: this.#keys.all(),
       frozen,
       release,
     };
@@ -232,13 +239,14 @@ export class Replica implements StateMachine {
     this.#load(await decodeImage("snapshot", chunks));
   }
 
-  #load({ header, state, timers }: StateImage): void {
+  #load({ header, state, timers, keys }: StateImage): void {
     const [{ transfer, ...progress }, verification] = header as [
       Progress & { transfer: Transfer | undefined },
       Verification | undefined,
     ];
     this.#state = state;
     this.#timers = new Timers(this.#program, timers);
+    this.#keys = new StoredKeys(keys);
     this.#progress = progress;
     this.#receiver = new TransferReceiver(transfer);
     this.#verification = verification;
@@ -342,6 +350,7 @@ export class Replica implements StateMachine {
         this.#timers.apply(write);
       }
     }
+    this.#keys.apply(batch.timeMs, batch.keys);
     return fired;
   }
 
@@ -384,12 +393,13 @@ export class Replica implements StateMachine {
     if (received) this.#install(received, isCurrent);
   }
 
-  #install({ install, values }: Received, isCurrent: boolean): void {
+  #install({ install, values, keys }: Received, isCurrent: boolean): void {
     const { id, version, declared, keepsState, isRestored, timeMs } = install;
     const progress = this.#progress;
     const [state, timers] = keepsState ? [this.#state, values[0]] : [values[0]!, values[1] ?? []];
     this.#state = state;
     if (timers) this.#timers = new Timers(this.#program, timers as ScheduledCall[]);
+    if (isRestored) this.#keys = new StoredKeys(keys);
     if (isRestored || this.version > 0) progress.lastChange = install.lastChange ?? id;
     if (install.history !== undefined) progress.history = install.history;
     Object.assign(progress, { version, declared }, isRestored && { isRestored });

@@ -1,5 +1,6 @@
 import { ChunkSource } from "../../chunk-source.ts";
 import { ReplicationError } from "../../replication-error.ts";
+import type { StoredKey } from "../keys/stored-keys.ts";
 import type { FrozenState } from "../state/frozen-state.ts";
 import { decodeValue, encodeState, StateDecoder } from "../state/state-codec.ts";
 import type { ScheduledCall } from "../timers/timers.ts";
@@ -9,6 +10,7 @@ export interface StateImage {
   readonly header: object;
   readonly state: object;
   readonly timers: readonly ScheduledCall[];
+  readonly keys?: readonly StoredKey[] | undefined;
 }
 
 type ImageKind = "snapshot" | "backup";
@@ -20,17 +22,19 @@ const MAGIC: Record<ImageKind, string> = {
 };
 /** The number that is written. */
 const FORMAT: Record<ImageKind, number> = { snapshot: 3, backup: 2 };
+/** The number of an image with idempotency keys. Release 0.3.0 rejects it, and reads any other. */
+const FORMAT_WITH_KEYS = 4;
 
 /** Encodes the header immediately, and the rest as the result is read. */
 export function encodeImage(
   kind: ImageKind,
-  { header, state, timers, frozen }: StateImage & { readonly frozen: FrozenState },
+  { header, state, timers, keys, frozen }: StateImage & { readonly frozen: FrozenState },
 ): Iterable<Uint8Array> {
   const encodedHeader = Buffer.concat([...encodeState(header)]);
   return (function* () {
-    yield Buffer.from(`${MAGIC[kind]}${FORMAT[kind]}`);
+    yield Buffer.from(`${MAGIC[kind]}${keys?.length ? FORMAT_WITH_KEYS : FORMAT[kind]}`);
     yield lengthPrefixed(encodedHeader);
-    for (const root of [state, timers]) {
+    for (const root of keys?.length ? [state, timers, keys] : [state, timers]) {
       for (const frame of encodeState(root, frozen)) yield lengthPrefixed(frame);
       yield lengthPrefixed(new Uint8Array(0));
     }
@@ -44,7 +48,8 @@ export async function decodeImage(
 ): Promise<StateImage> {
   const source = new ChunkSource(chunks);
   const start = Buffer.from(await source.take(MAGIC[kind].length + 1)).toString("latin1");
-  const hasTimers = start === `${MAGIC[kind]}2` || start === `${MAGIC[kind]}3`;
+  const hasKeys = start === `${MAGIC[kind]}${FORMAT_WITH_KEYS}`;
+  const hasTimers = hasKeys || start === `${MAGIC[kind]}2` || start === `${MAGIC[kind]}3`;
   if (!hasTimers && start !== `${MAGIC[kind]}1`) {
     const message = `the ${kind} was not written by this version of replicate()`;
     throw new ReplicationError("corrupt", message);
@@ -59,10 +64,11 @@ export async function decodeImage(
   };
   const state = await decodeFrames();
   const timers = hasTimers ? ((await decodeFrames()) as ScheduledCall[]) : [];
+  const keys = hasKeys ? ((await decodeFrames()) as StoredKey[]) : [];
   for await (const rest of source.rest()) {
     if (rest.length > 0) throw new ReplicationError("corrupt", `the ${kind} has extra bytes`);
   }
-  return { header, state, timers };
+  return { header, state, timers, keys };
 }
 
 function lengthPrefixed(frame: Uint8Array): Uint8Array {

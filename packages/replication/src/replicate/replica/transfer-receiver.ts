@@ -1,4 +1,5 @@
 import type { Install, TransferEntry } from "../entries/entry.ts";
+import type { StoredKey } from "../keys/stored-keys.ts";
 import { StateDecoder } from "../state/state-codec.ts";
 
 /** A transfer in progress. Calls are suspended until it is installed or aborted. */
@@ -20,6 +21,7 @@ export interface Received {
   readonly install: Install;
   /** The state and the timers, or whichever of them it has. */
   readonly values: readonly object[];
+  readonly keys: readonly StoredKey[];
 }
 
 /** Follows the entries of transfers on a replica. */
@@ -65,9 +67,10 @@ export class TransferReceiver {
   #finish({ id, parts, frames }: Transfer, install: Install): Received | undefined {
     if (install.parts !== parts) return undefined;
     const count = Number(!install.keepsState) + Number(install.timersFrom !== undefined);
-    const values = this.#decoder.finish(frames, count);
+    const values = this.#decoder.finish(frames, count + Number(install.hasKeys ?? false));
     this.#open(install.hold ? { id, isHeld: true, parts: 0, frames: [] } : undefined);
-    return { install, values };
+    const keys = (values[count] ?? []) as StoredKey[];
+    return { install, values: values.slice(0, count), keys };
   }
 
   #open(transfer: Transfer | undefined): void {
@@ -93,7 +96,7 @@ class TransferDecoder {
   }
 
   /**
-   * Returns the state and the timers, or whichever of them the transfer has.
+   * Returns the state, the timers and the keys, or whichever of them the transfer has.
    *
    * @throws {ReplicationError} `corrupt` if it has fewer than `count` of them.
    */

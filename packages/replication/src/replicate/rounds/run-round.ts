@@ -73,7 +73,7 @@ function runSubmission(
   return { ...ran, calls, results: encoder.finish(results) };
 }
 
-/** An estimate, without the timers. */
+/** An estimate, without the timers and the keys. */
 function sizeOf({ calls, writes, results, events }: RanBatch): number {
   const encoded = calls.length + writes.length + (results?.joined.length ?? 0);
   return events.reduce((sum, { bytes }) => sum + bytes, encoded);

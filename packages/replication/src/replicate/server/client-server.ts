@@ -6,7 +6,7 @@ import type { ReplicatedLog } from "../../replicated-log.ts";
 import { ReplicationError, type ReplicationErrorCode } from "../../replication-error.ts";
 import type { BatchRouter } from "../calls/batch-router.ts";
 import type { Program } from "../definition/definition.ts";
-import { SMALL_ENTRY_BYTES } from "../entries/entry.ts";
+import { hasKey, SMALL_ENTRY_BYTES } from "../entries/entry.ts";
 import { encodeDetailed, encodeResult, MAX_RESULT_BYTES } from "../entries/sent-results.ts";
 import { type ActionHistory, isChosen } from "../history/action-history.ts";
 import {
@@ -25,6 +25,7 @@ import {
   type Request,
   type WakeRequest,
 } from "../protocol/client-protocol.ts";
+import { isKey } from "../protocol/idempotency-key.ts";
 import type { Peers } from "../readiness/peers.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -162,7 +163,10 @@ export class ClientServer {
 
   async #serveCalls(request: CallsRequest, signal: AbortSignal): Promise<Reply> {
     const reply =
-      this.#earlierOutcome(request) ?? this.#obstacle() ?? this.#missingActions(request);
+      this.#earlierOutcome(request) ??
+      this.#obstacle() ??
+      this.#missingActions(request) ??
+      this.#keyObstacle(request);
     if (reply) return reply;
     this.#batchesInFlight++;
     try {
@@ -231,6 +235,15 @@ export class ClientServer {
     if (actions.length === 0) return undefined;
     const message = `the node does not have the action ${actions.map(describeValue).join(" or ")}; check the name, and deploy an action to all members before clients call it`;
     return { kind: "rejected", problem: { code: "unavailable", message }, actions };
+  }
+
+  #keyObstacle({ calls }: CallsRequest): Reply | undefined {
+    if (!calls.some(hasKey)) return undefined;
+    const { keyRefusal: message, areReleasesUnknown } = this.#parts.peers;
+    if (message)
+      return { kind: "rejected", problem: { code: "unavailable", message }, isForKeys: true };
+    if (!areReleasesUnknown) return undefined;
+    return retry("unavailable", "it does not know yet whether all members have idempotency keys");
   }
 
   async #query(
@@ -343,7 +356,7 @@ function resultOf(query: () => unknown): Uint8Array {
 function isWellFormed({ caller, sequence, calls }: CallsRequest): boolean {
   const isCall = (call: unknown): boolean =>
     Array.isArray(call) &&
-    call.length === 2 &&
+    (call.length === 2 || (call.length === 4 && call[2] === undefined && isKey(call[3]))) &&
     typeof call[0] === "string" &&
     Array.isArray(call[1]);
   const isClient = typeof caller === "string" && caller.startsWith(CLIENT_PREFIX);

@@ -7,6 +7,7 @@ import {
   type InstallEffects,
   SMALL_ENTRY_BYTES,
 } from "../entries/entry.ts";
+import type { StoredKey } from "../keys/stored-keys.ts";
 import type { Peers } from "../readiness/peers.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -19,6 +20,8 @@ export interface StateToSend extends Omit<InstallEffects, "history"> {
   readonly storeId?: string | undefined;
   readonly state: object;
   readonly timers: readonly ScheduledCall[];
+  /** Sent only with `isRestored`. Otherwise, replicas keep their own. */
+  readonly keys?: readonly StoredKey[] | undefined;
   /** With `keepsState`, whether the timers are unchanged too. */
   readonly keepsTimers?: boolean;
 }
@@ -39,6 +42,7 @@ type Choose = () => StateToSend | undefined | Promise<StateToSend | undefined>;
 interface EncodedState extends InstallEffects {
   readonly parts: { readonly frame: number; readonly bytes: Uint8Array }[];
   readonly timersFrom?: number;
+  readonly hasKeys?: true;
 }
 
 interface Sending {
@@ -186,12 +190,14 @@ export class StateSender {
     const { clock, readiness } = this.#parts;
     const chosen = this.#isOpen(id) ? await choose() : undefined;
     if (!chosen) return undefined;
-    const { state, timers, keepsTimers, storeId, ...effects } = chosen;
+    const { state, timers, keys = [], keepsTimers, storeId, ...effects } = chosen;
     const hasTimers = effects.keepsState ? !keepsTimers : timers.length > 0;
     const parts: EncodedState["parts"] = [];
     let frame = 0;
     let timersFrom: number | undefined;
-    for (const value of [...(effects.keepsState ? [] : [state]), ...(hasTimers ? [timers] : [])]) {
+    const hasKeys = effects.isRestored && keys.length > 0;
+    for (const value of [!effects.keepsState && state, hasTimers && timers, hasKeys && keys]) {
+      if (!value) continue;
       if (value === timers) timersFrom = frame;
       for await (const encoded of encodeInSlices(clock, value)) {
         // After an abort, rounds change the state that is being encoded.
@@ -202,7 +208,13 @@ export class StateSender {
         frame++;
       }
     }
-    return { ...effects, history: storeId, parts, ...(timersFrom !== undefined && { timersFrom }) };
+    return {
+      ...effects,
+      history: storeId,
+      parts,
+      ...(timersFrom !== undefined && { timersFrom }),
+      ...(hasKeys && { hasKeys }),
+    };
   }
 
   #mayBeMigrating(transfer: Transfer): boolean {

@@ -163,7 +163,8 @@ export class StateSync {
 
   #restored(backup: VersionedState): StateToSend {
     const { state, timers, version, declared, storeId = this.#parts.caller, lastChange } = backup;
-    return { state, timers, version, declared, storeId, lastChange, isRestored: true };
+    const { keys } = backup;
+    return { state, timers, keys, version, declared, storeId, lastChange, isRestored: true };
   }
 
   #unknown(problem: string): ReplicationError {
