@@ -26,9 +26,8 @@ const { value } = fc.letrec((tie) => {
 test("two values have the same fingerprint exactly if they are deeply equal", () => {
   const check = (values) => {
     const prints = values.map((one) => fingerprintOf([one]));
-    return values.every((a, i) =>
-      values.every((b, j) => (prints[i] === prints[j]) === isDeepStrictEqual(a, b)),
-    );
+    const firstEqual = values.map((a) => values.findIndex((b) => isDeepStrictEqual(a, b)));
+    expect(prints.map((print) => prints.indexOf(print))).toEqual(firstEqual);
   };
   fc.assert(fc.property(fc.array(value, { minLength: 60, maxLength: 60 }), check), { numRuns: 20 });
 });
@@ -38,7 +37,7 @@ test("a fingerprint ignores order and sharing, and is the same in every release"
   const copy = () => ({ zip: Uint8Array.of(1), city: "Oslo" });
   const rest = [new Set([1n, "a"]), new Map([[null, new Date(5)]])];
   expect(fingerprintOf([shared, shared, rest])).toBe(fingerprintOf([copy(), copy(), rest]));
-  expect(fingerprintOf([shared, shared, rest])).toMatchInlineSnapshot();
+  expect(fingerprintOf([shared, shared, rest])).toMatchInlineSnapshot(`"CMjH3BrIfeRp/sm9bzrugd"`);
 });
 
 test("circular, deep and much shared values have a fingerprint", () => {
