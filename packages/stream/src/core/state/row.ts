@@ -4,6 +4,9 @@ import type { RowParts } from "./row-parts.ts";
 /** Shared by all rows without timers, which are the majority. */
 export const NO_TIMERS: never[] = [];
 
+/** Empty slots by their number. Copying an array is faster than filling one. */
+const EMPTY_SLOTS: (readonly unknown[])[] = [];
+
 /** All state and timers of one key in one operator, so that a record needs only one lookup. */
 export class Row<K> {
   readonly key: K;
@@ -22,6 +25,7 @@ export class Row<K> {
   constructor(key: K, slots: number) {
     this.key = key;
     // Allocate the exact length: V8 reserves 17 elements for an array that grows.
-    this.slots = slots === 1 ? [undefined] : Array<unknown>(slots).fill(undefined);
+    this.slots =
+      slots === 1 ? [undefined] : (EMPTY_SLOTS[slots] ??= Array.from({ length: slots })).slice();
   }
 }

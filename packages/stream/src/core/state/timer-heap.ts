@@ -1,28 +1,41 @@
 import type { KeyTimer } from "./key-timer.ts";
 
-/** The timers of one time, as a linked list in the order in which they were set. */
+/** Timers of one time, as a linked list in the order in which they were set. */
 export class Moment<K> {
   readonly timeMs: number;
+  /** Orders the moments of one time. */
+  readonly order: number;
   first: KeyTimer<K> | undefined = undefined;
   last: KeyTimer<K> | undefined = undefined;
-  /** The index in the heap. */
+  /** The index in the heap, or -1 if the moment is in the queue. */
   at = -1;
+  /** The neighbors in the queue. */
+  earlier: Moment<K> | undefined = undefined;
+  later: Moment<K> | undefined = undefined;
 
-  constructor(timeMs: number) {
+  constructor(timeMs: number, order: number) {
     this.timeMs = timeMs;
+    this.order = order;
   }
 }
 
+/** The cache of recent moments has 2 to the power of this many entries. */
+const RECENT_BITS = 10;
+
 /**
- * A binary min-heap of distinct times. Many timers share a time, such as those of one window for
- * all keys, and are added and removed in O(1). Only a new time costs O(log n). Unlike `MinHeap`,
- * it tracks positions, so that a deleted timer frees its entry immediately.
+ * Timers by time, and then in the order in which they were added. Two common cases cost O(1): a
+ * timer with a recent time, such as that of one window for all keys, joins that time's moment, and
+ * a moment that is not before the last one joins a sorted queue. Other moments go to a binary
+ * min-heap. Unlike `MinHeap`, it tracks positions, so that a deleted timer frees its entry
+ * immediately.
  */
 export class TimerHeap<K> {
   readonly #heap: Moment<K>[] = [];
-  readonly #moments = new Map<number, Moment<K>>();
-  /** The entry of the last timer added. The next timer usually has the same time. */
-  #recent: Moment<K> | undefined;
+  #queueFirst: Moment<K> | undefined;
+  #queueLast: Moment<K> | undefined;
+  /** The newest moment for each hash of a time. A time that was displaced gets a second moment. */
+  readonly #recent = Array<Moment<K> | undefined>(2 ** RECENT_BITS).fill(undefined);
+  #order = 0;
   #size = 0;
 
   get size(): number {
@@ -30,7 +43,10 @@ export class TimerHeap<K> {
   }
 
   get earliest(): KeyTimer<K> | undefined {
-    return this.#heap[0]?.first;
+    const queued = this.#queueFirst;
+    if (this.#heap.length === 0) return queued?.first;
+    const top = this.#heap[0] as Moment<K>;
+    return queued && isBefore(queued, top) ? queued.first : top.first;
   }
 
   /** Adds a timer after the others with the same time. */
@@ -57,20 +73,35 @@ export class TimerHeap<K> {
   }
 
   #momentOf(timeMs: number): Moment<K> {
-    if (this.#recent?.timeMs === timeMs) return this.#recent;
-    let moment = this.#moments.get(timeMs);
-    if (!moment) {
-      moment = new Moment(timeMs);
-      this.#moments.set(timeMs, moment);
-      this.#siftUp(moment, this.#heap.length);
-    }
-    this.#recent = moment;
+    // Fibonacci hashing, because the times of windows are multiples of a round number.
+    const hash = Math.imul(timeMs, 0x9e_37_79_b1) >>> (32 - RECENT_BITS);
+    const recent = this.#recent[hash];
+    if (recent?.first && recent.timeMs === timeMs) return recent;
+    const moment = new Moment<K>(timeMs, this.#order++);
+    this.#recent[hash] = moment;
+    if (this.#queueLast && timeMs < this.#queueLast.timeMs) this.#siftUp(moment, this.#heap.length);
+    else this.#enqueue(moment);
     return moment;
   }
 
+  #enqueue(moment: Moment<K>): void {
+    moment.earlier = this.#queueLast;
+    if (this.#queueLast) this.#queueLast.later = moment;
+    else this.#queueFirst = moment;
+    this.#queueLast = moment;
+  }
+
+  #dequeue(moment: Moment<K>): void {
+    const { earlier, later } = moment;
+    if (earlier) earlier.later = later;
+    else this.#queueFirst = later;
+    if (later) later.earlier = earlier;
+    else this.#queueLast = earlier;
+    moment.earlier = moment.later = undefined;
+  }
+
   #removeMoment(moment: Moment<K>): void {
-    if (this.#recent === moment) this.#recent = undefined;
-    this.#moments.delete(moment.timeMs);
+    if (moment.at < 0) return this.#dequeue(moment);
     const last = this.#heap.pop() as Moment<K>;
     if (last === moment) return;
     this.#siftUp(last, moment.at);
@@ -82,7 +113,7 @@ export class TimerHeap<K> {
     while (at > 0) {
       const above = (at - 1) >> 1;
       const parent = this.#heap[above] as Moment<K>;
-      if (moment.timeMs >= parent.timeMs) break;
+      if (!isBefore(moment, parent)) break;
       this.#place(parent, at);
       at = above;
     }
@@ -95,9 +126,9 @@ export class TimerHeap<K> {
     for (;;) {
       let below = 2 * at + 1;
       if (below >= heap.length) break;
-      if (below + 1 < heap.length && isBefore(heap[below + 1], heap[below])) below++;
+      if (below + 1 < heap.length && isBefore(heap[below + 1]!, heap[below]!)) below++;
       const child = heap[below] as Moment<K>;
-      if (child.timeMs >= moment.timeMs) break;
+      if (!isBefore(child, moment)) break;
       this.#place(child, at);
       at = below;
     }
@@ -110,6 +141,6 @@ export class TimerHeap<K> {
   }
 }
 
-function isBefore<K>(one: Moment<K> | undefined, other: Moment<K> | undefined): boolean {
-  return (one as Moment<K>).timeMs < (other as Moment<K>).timeMs;
+function isBefore<K>(one: Moment<K>, other: Moment<K>): boolean {
+  return one.timeMs < other.timeMs || (one.timeMs === other.timeMs && one.order < other.order);
 }
