@@ -187,8 +187,20 @@ const mutants: MutantsOfTarget = {
     {
       bug: "windows are looked up by their start only, so old and new sizes are confused",
       file: `${SRC}/core/windows/panes.ts`,
-      original: "if (pane.startMs === startMs && pane.endMs === endMs) return pane;",
-      planted: "if (pane.startMs === startMs) return pane;",
+      original: "(pane) => pane.startMs === startMs && pane.endMs === endMs",
+      planted: "(pane) => pane.startMs === startMs",
+    },
+    {
+      bug: "a checkpoint misses the records in the slices of sliding windows",
+      file: `${SRC}/core/windows/window-operator.ts`,
+      original: "    this.#slices?.mergeAll();\n",
+      planted: "",
+    },
+    {
+      bug: "a sliding window fires before its slice is merged",
+      file: `${SRC}/core/windows/window-operator.ts`,
+      original: "    this.#slices?.closeAt(timeMs);\n",
+      planted: "",
     },
     {
       bug: "late records are added to their windows",

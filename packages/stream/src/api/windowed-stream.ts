@@ -3,7 +3,7 @@ import { accumulate, type Aggregate, checkAggregate } from "../core/state/aggreg
 import { OUTPUT_TAG, type OutputTag } from "../core/channels/output-tag.ts";
 import type { Key } from "../core/state/key-groups.ts";
 import { isEndless, type WindowAssigner } from "../core/windows/assigners.ts";
-import { elementsOf, reducing, valuesOf } from "../core/windows/contents.ts";
+import { elementsOf, isReducing, reducing, valuesOf } from "../core/windows/contents.ts";
 import type { Evictor, WindowElement } from "../core/windows/evictors.ts";
 import { eventTimeTrigger, processingTimeTrigger, type Trigger } from "../core/windows/triggers.ts";
 import {
@@ -124,6 +124,7 @@ export class WindowedStream<K extends Key, T> {
     }
     return this.#operator<Acc, Agg, unknown>({
       aggregate,
+      hasOwnMerge: aggregate.merge !== undefined && !isReducing(aggregate),
       result: (value, window, emit) => emit(result(value, window)),
       elements: undefined,
     });
@@ -165,7 +166,10 @@ export class WindowedStream<K extends Key, T> {
   }
 
   #operator<Acc, Agg, Out>(
-    spec: Pick<WindowSpec<K, T, Acc, Agg, Out>, "aggregate" | "result" | "elements">,
+    spec: Pick<
+      WindowSpec<K, T, Acc, Agg, Out>,
+      "aggregate" | "hasOwnMerge" | "result" | "elements"
+    >,
   ): DataStream<Out> {
     const { pipeline, input, keyOf, assigner, trigger, lateTag } = this.#windowing;
     const { allowedLatenessMs = 0 } = this.#windowing;

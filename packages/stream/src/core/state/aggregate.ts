@@ -12,7 +12,10 @@ export interface Aggregate<In, Acc, Out> {
   readonly add: (accumulator: Acc, value: In) => Acc;
   /** Computes the result. The operator emits a copy if a later `add` could change it. */
   readonly result: (accumulator: Acc) => Out;
-  /** Combines the accumulators of two windows that merge. Only session windows need it. */
+  /**
+   * Combines two accumulators. The result must equal that of adding the values of `other` to
+   * `accumulator`. Session windows need it, and it makes sliding windows faster.
+   */
   readonly merge?: (accumulator: Acc, other: Acc) => Acc;
 }
 

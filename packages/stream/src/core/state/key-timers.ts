@@ -1,4 +1,5 @@
 import type { Flow } from "../channels/flow.ts";
+import { findNear } from "./find-near.ts";
 import type { KeyedRows } from "./keyed-rows.ts";
 import { NO_TIMERS, type Row } from "./row.ts";
 import { KeyTimer, type Namespace, type TimeDomain } from "./key-timer.ts";
@@ -21,6 +22,8 @@ export class KeyTimers<K> {
     processing: new TimerHeap(),
   };
   #sequence = 0;
+  /** The position of the last timer that a scan found. */
+  #foundAt = 0;
   /** The index of each long timer list. Built on first use. */
   readonly #indexes = new WeakMap<readonly KeyTimer<K>[], TimerIndex<K>>();
 
@@ -156,12 +159,16 @@ export class KeyTimers<K> {
     timeMs: number,
     namespace: Namespace,
   ): KeyTimer<K> | undefined {
-    for (const timer of this.#candidates(row, namespace, timeMs)) {
-      if (timer.timeMs === timeMs && timer.namespace === namespace && timer.domain === domain) {
-        return timer;
-      }
-    }
-    return undefined;
+    const timers = this.#candidates(row, namespace, timeMs);
+    const at = findNear(
+      timers,
+      this.#foundAt,
+      (timer) =>
+        timer.timeMs === timeMs && timer.namespace === namespace && timer.domain === domain,
+    );
+    if (at < 0) return undefined;
+    this.#foundAt = at;
+    return timers[at];
   }
 }
 

@@ -61,6 +61,8 @@ export function tumbling(sizeMs: number, options: WindowOptions = {}): WindowAss
 /** Each window of a record costs a few hundred bytes. */
 const MAX_WINDOWS_PER_RECORD = 100_000;
 
+const slidingAssigners = new WeakSet<WindowAssigner>();
+
 /**
  * Windows of `sizeMs` that start every `slideMs`. A record is in `sizeMs / slideMs` of them, which
  * may be at most 100,000.
@@ -81,13 +83,19 @@ export function sliding(
   const isMultiple = sizeMs % slideMs === 0;
   let lastStartMs = Infinity;
   let windows: Window[] = [];
-  return {
+  /** The start of the latest window that ends too early for the list. */
+  let beforeMs = Infinity;
+  const assigner: WindowAssigner = {
     domain,
     isMerging: false,
     name: `sliding(${sizeMs}, ${slideMs}${describeOffset(offsetMs)})`,
     assign(timeMs) {
       let startMs = startOf(timeMs, slideMs, offsetMs);
-      if (isMultiple && startMs === lastStartMs) return windows;
+      if (startMs === lastStartMs) {
+        if (isMultiple) return windows;
+        const earliestMs = windows.at(-1)?.startMs ?? Infinity;
+        if (beforeMs <= timeMs - sizeMs && earliestMs > timeMs - sizeMs) return windows;
+      }
       // Subtracting the slide from such a number has no effect, so the loop would never end.
       if (Math.abs(timeMs) * Number.EPSILON > slideMs) {
         const message = `the timestamp ${timeMs} is too large for a slide of ${slideMs} ms; timestamps must be milliseconds`;
@@ -98,9 +106,17 @@ export function sliding(
       for (; startMs > timeMs - sizeMs; startMs -= slideMs) {
         windows.push({ startMs, endMs: startMs + sizeMs });
       }
+      beforeMs = startMs;
       return windows;
     },
   };
+  slidingAssigners.add(assigner);
+  return assigner;
+}
+
+/** Whether `sliding` made the assigner, so that it returns consecutive windows, latest first. */
+export function isSliding(assigner: WindowAssigner): boolean {
+  return slidingAssigners.has(assigner);
 }
 
 /** Windows that stay open while the records of a key are less than `gapMs` apart. */

@@ -1,4 +1,5 @@
 import { checkTime } from "../../base/check-values.ts";
+import { findNear } from "../state/find-near.ts";
 import type { KeyedRows } from "../state/keyed-rows.ts";
 import type { Namespace } from "../state/key-timer.ts";
 import { SortedWindows } from "./sorted-windows.ts";
@@ -31,6 +32,8 @@ export class Panes<Acc> {
   /** For each long list, the position of each pane by namespace. Built on first use. */
   readonly #indexes = new WeakMap<readonly Pane<Acc>[], Map<Namespace, number>>();
   readonly #sorted = new WeakMap<readonly Pane<Acc>[], SortedWindows<Pane<Acc>>>();
+  /** The position of the last pane that a scan found. */
+  #foundAt = 0;
 
   constructor(rows: KeyedRows<unknown>, maySplit: boolean) {
     this.#rows = rows;
@@ -56,8 +59,14 @@ export class Panes<Acc> {
       const pane = this.at(startMs);
       return pane?.endMs === endMs ? pane : this.at(rangeNamespace(window));
     }
-    for (const pane of panes) if (pane.startMs === startMs && pane.endMs === endMs) return pane;
-    return undefined;
+    const at = findNear(
+      panes,
+      this.#foundAt,
+      (pane) => pane.startMs === startMs && pane.endMs === endMs,
+    );
+    if (at < 0) return undefined;
+    this.#foundAt = at;
+    return panes[at];
   }
 
   /** Only for merging windows, whose panes never overlap each other. */

@@ -11,12 +11,18 @@ import { nearMessageSize } from "../state/layer.ts";
 import { kindOf, type StateDefinition } from "../state/migrations.ts";
 import type { Row } from "../state/row.ts";
 import type { KeyTimer } from "../state/key-timer.ts";
-import { isEndless, type WindowAssigner } from "./assigners.ts";
+import { isEndless, isSliding, type WindowAssigner } from "./assigners.ts";
 import type { Evictor, WindowElement } from "./evictors.ts";
 import { lastMs, type Window } from "./window.ts";
 import { PaneContext } from "./pane-context.ts";
 import { namespaceOf, type Pane, Panes } from "./panes.ts";
-import { eventTimeTrigger, type Trigger, type TriggerResult } from "./triggers.ts";
+import { Slices } from "./slices.ts";
+import {
+  eventTimeTrigger,
+  processingTimeTrigger,
+  type Trigger,
+  type TriggerResult,
+} from "./triggers.ts";
 
 const TRIGGER_RESULT = is.oneOf("continue", "fire", "purge", "fire-and-purge");
 
@@ -29,6 +35,8 @@ export interface WindowSpec<K, In, Acc, Agg, Out> {
   readonly assigner: WindowAssigner;
   readonly trigger: Trigger<In>;
   readonly aggregate: Aggregate<In, Acc, Agg>;
+  /** Whether the user wrote `merge`. That of a reduce function may differ from adding. */
+  readonly hasOwnMerge?: boolean;
   /** Emits any number of results for a window. */
   readonly result: (value: Agg, window: KeyedWindow<K>, emit: (result: Out) => void) => void;
   /** Set if windows store their elements instead of only an aggregate. */
@@ -55,6 +63,7 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
   readonly #spec: WindowSpec<K, In, Acc, Agg, Out>;
   readonly #mayFireAgain: boolean;
   readonly #panes: Panes<Acc>;
+  readonly #slices: Slices<K, In, Acc> | undefined;
   readonly #triggerContext: PaneContext;
   readonly #emitResult: (result: Out) => void;
   /** The timestamp of the last record, which the results of global windows use. */
@@ -79,6 +88,10 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
     const maySplit = isOverlapping ? context.isLogged === true : spec.elements !== undefined;
     if (isOverlapping && maySplit) this.rows.limits = nearMessageSize(this.rows.limits);
     this.#panes = new Panes(this.rows, maySplit);
+    // A slice refers to its panes, so they must stay in memory, and it skips the trigger.
+    const atEnd = spec.assigner.domain === "event" ? eventTimeTrigger : processingTimeTrigger;
+    if (isSliding(spec.assigner) && spec.trigger === atEnd && !this.rows.paged)
+      this.#slices = new Slices(this.rows, spec.aggregate, spec.hasOwnMerge === true);
     this.#triggerContext = new PaneContext(
       spec.assigner.domain,
       () => this.watermarkMs,
@@ -91,7 +104,7 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
   }
 
   record(value: In, timestampMs: number): void {
-    const { assigner, aggregate, trigger, elements } = this.#spec;
+    const { assigner, trigger, elements } = this.#spec;
     const added = elements?.evictor ? ({ value, timestampMs } as In) : value;
     this.#recordMs = timestampMs;
     this.rows.select(this.keyOf(value));
@@ -101,20 +114,30 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
     const windows = assigner.assign(timeMs);
     if (isEvent && timeMs <= this.closed.throughMs && !isEndless(assigner))
       this.closed.check(timeMs);
+    const slice = this.#slices?.of(windows);
+    if (slice) {
+      if (!this.#slices!.add(slice, added)) for (const pane of slice.panes) this.#add(pane, added);
+      return;
+    }
+    const panes: Pane<Acc>[] | undefined = this.#slices && this.#areOpen(windows) ? [] : undefined;
     for (const window of windows) {
       const pane = assigner.isMerging ? this.#merged(window) : this.#paneOf(window);
       if (!pane) continue;
       isInAny = true;
-      if (elements) this.#checkSize(elements, pane);
-      pane.accumulator = accumulate(aggregate, pane.accumulator, added);
-      pane.count++;
-      this.rows.touch();
+      panes?.push(pane);
+      this.#add(pane, added);
       this.#apply(trigger.onRecord(value, timeMs, this.#triggerContext.of(pane)), pane);
     }
+    if (panes) this.#slices!.open(panes);
     if (isInAny || !isEvent) return;
     // A record in the gap between two sliding windows belongs to none, and need not be late.
     const isPast = timestampMs + this.#spec.allowedLatenessMs <= this.watermarkMs;
     if (isPast || windows.length > 0) this.#late(value, timestampMs);
+  }
+
+  override barrier(checkpointId: number): void {
+    this.#slices?.mergeAll();
+    super.barrier(checkpointId);
   }
 
   override end(): void {
@@ -131,6 +154,7 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
   }
 
   protected onTimer({ domain, timeMs, namespace }: KeyTimer<K>): void {
+    this.#slices?.closeAt(timeMs);
     const pane = this.#panes.at(namespace);
     if (!pane) return;
     const { trigger, assigner } = this.#spec;
@@ -144,6 +168,20 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
     if (timeMs >= this.#expiresAtMs(pane)) this.#drop(pane);
     // The timer was set by a program version that allowed less lateness.
     else this.#setCleanupTimer(pane);
+  }
+
+  #add(pane: Pane<Acc>, value: In): void {
+    const { aggregate, elements } = this.#spec;
+    if (elements) this.#checkSize(elements, pane);
+    pane.accumulator = accumulate(aggregate, pane.accumulator, value);
+    pane.count++;
+    this.rows.touch();
+  }
+
+  /** Whether none of a record's sliding windows is complete. The last one ends first. */
+  #areOpen(windows: readonly Window[]): boolean {
+    if (this.#spec.assigner.domain !== "event") return true;
+    return windows.length > 0 && lastMs(windows.at(-1)!) > this.watermarkMs;
   }
 
   /** Finds or creates the pane of a window. Returns `undefined` if the window has expired. */
