@@ -33,7 +33,9 @@ import { messageOf, Validator } from "@quorate/runtime/options/internal";
  * - `not-storable`: an argument or a written value cannot be replicated. The message gives its
  *   path.
  * - `too-large`: the arguments exceed `log.maxCommandBytes` or `maxRequestBytes`, or the result of
- *   a query 8 MiB. The call was not applied.
+ *   a query 8 MiB, or the call would take the state past one of its limits. It was not applied.
+ * - `no-space`: the call would grow the state beyond its quota, and was not applied. Reads and
+ *   calls that do not grow the state still work. Delete data, or raise the quota.
  * - `overloaded`: 100,000 calls or about 64 MiB of arguments are pending on this node or client,
  *   every node has `maxClients` clients, or too many timers or idempotency keys are stored. The call
  *   was not applied.
@@ -56,6 +58,7 @@ export type ReplicationErrorCode =
   | "outcome-unknown"
   | "not-storable"
   | "too-large"
+  | "no-space"
   | "overloaded"
   | "out-of-sync"
   | "version-mismatch"
@@ -80,6 +83,7 @@ export class ReplicationError extends QuorateError<ReplicationErrorCode> {
       "stopped",
       "not-storable",
       "too-large",
+      "no-space",
       "overloaded",
       "version-mismatch",
       "not-empty",

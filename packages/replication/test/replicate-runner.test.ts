@@ -35,6 +35,7 @@ function createRunner(outcomes = []) {
     program,
     clock,
     caller: "me",
+    quota: { allowance() {} },
     timeoutMs: 10_000,
     maxCommandBytes: MAX_COMMAND_BYTES,
     log: { machine, propose, status: () => ({ nodeId: "me", leader: "me" }) },

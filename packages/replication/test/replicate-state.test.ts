@@ -5,6 +5,7 @@ import { HashedTransaction } from "../src/replicate/call-log/hashed-transaction.
 import { runQuery } from "../src/replicate/state/run-action.ts";
 import { FrozenState } from "../src/replicate/state/frozen-state.ts";
 import { encodeState, StateDecoder } from "../src/replicate/state/state-codec.ts";
+import { StateSize, stateSizes } from "../src/replicate/state/state-size.ts";
 import { ValueCopier } from "../src/replicate/state/value-copier.ts";
 import { applyAction } from "./plain-calls.ts";
 
@@ -215,6 +216,7 @@ describe("an action on tracked state", () => {
   test("reads only the objects that it uses, however large the state is", () => {
     const untouchable = new Proxy({}, { getPrototypeOf: () => expect.unreachable() });
     const state = { map: new Map([["other", untouchable]]), list: [untouchable], untouchable };
+    stateSizes.set(state, new StateSize()); // As if it had been decoded.
     const action = (s) => [s.map.set("key", { n: 1 }).size, s.list.push({ n: 2 })];
     expect(applyAction(state, action).value).toEqual([2, 2]);
   });

@@ -102,6 +102,11 @@ async function status(_: readonly string[], flags: Flags): Promise<number> {
       lag: lag ?? "?",
     }));
     await printRows(rows, {}, "no members");
+    const mebibytes = (bytes: number): string => (bytes / 2 ** 20).toFixed(1);
+    if (report.stateBytes && report.quotaBytes)
+      await printLine(
+        `state size: ${mebibytes(report.stateBytes)} of ${mebibytes(report.quotaBytes)} MiB`,
+      );
     for (const line of problemLines(report)) await printLine(line);
   }
   return isHealthy ? 0 : EXIT.negative;

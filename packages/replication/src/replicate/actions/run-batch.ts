@@ -13,6 +13,7 @@ import { bytesOfKey, type StoredKey, type StoredKeys } from "../keys/stored-keys
 import { PendingState } from "../state/pending-state.ts";
 import { Transaction } from "../state/transaction.ts";
 import type { Timers } from "../timers/timers.ts";
+import type { Allowance } from "./allowance.ts";
 import { type BatchScope, type CallResult, runCall } from "./run-call.ts";
 import { type RoundKeys, runKeyedCall } from "./run-keyed-call.ts";
 
@@ -32,6 +33,8 @@ export interface RoundScope {
   readonly keys: RoundKeys;
   /** The value of `this.now` in the latest call. */
   timeMs: number;
+  /** Without it, the state has no quota. */
+  allowance?: Allowance | undefined;
 }
 
 interface BatchRules extends Partial<Pick<BatchScope, "begin" | "keepResult" | "isUnpredictable">> {
@@ -83,6 +86,7 @@ export function runBatch(
     timers,
     timeMs,
     output,
+    allowance: round.allowance,
     begin,
     keepResult,
     isUnpredictable,

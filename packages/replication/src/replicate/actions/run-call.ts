@@ -8,17 +8,20 @@ import { type EmittedEvent, EmittedEvents } from "../entries/emitted-events.ts";
 import type { Batch, Call } from "../entries/entry.ts";
 import type { StoredKey } from "../keys/stored-keys.ts";
 import { type ActionResult, requireSynchronous, runAction } from "../state/run-action.ts";
+import type { Size } from "../state/state-size.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { ValueCopier } from "../state/value-copier.ts";
 import type { WriteOutput } from "../state/write-encoder.ts";
 import { describeThrown } from "../timers/failed-timers.ts";
 import { TIMER_COMMANDS } from "../timers/timer-control.ts";
+import { sizeOfTimer } from "../timers/timer-size.ts";
 import {
   type ScheduledCall,
   TimerChanges,
   type Timers,
   type TimerWrite,
 } from "../timers/timers.ts";
+import type { Allowance } from "./allowance.ts";
 
 /** What the calls of one batch run on. */
 export interface BatchScope {
@@ -27,6 +30,7 @@ export interface BatchScope {
   readonly timers: Timers;
   readonly timeMs: number;
   readonly output: WriteOutput;
+  readonly allowance?: Allowance | undefined;
   readonly begin: () => Transaction;
   /** Takes random values from the operating system, instead of deriving them from the call's ID. */
   readonly isUnpredictable?: boolean | undefined;
@@ -61,7 +65,7 @@ export function runCall(scope: BatchScope, position: number): CallResult {
   scope.timers.apply(fired);
   // The action may change its arguments, which still belong to the stored timer.
   const copier = new ValueCopier();
-  const result = run(scope, position, copier.copy(timer.args, "the arguments"));
+  const result = run(scope, position, copier.copy(timer.args, "the arguments"), timer);
   if (!result.threw) return { ...result, timers: [fired, ...(result.timers ?? [])] };
   const error = describeThrown(result.value);
   const failed = { kind: "fail", timer, bytes: copier.bytes, atMs: scope.timeMs, error } as const;
@@ -83,7 +87,12 @@ function timerOf(
   return isDue && timers.isNext(timer, ignored) ? timer : undefined;
 }
 
-function run(scope: BatchScope, position: number, args: readonly unknown[]): CallResult {
+function run(
+  scope: BatchScope,
+  position: number,
+  args: readonly unknown[],
+  fired?: ScheduledCall,
+): CallResult {
   const [name, , timer] = scope.batch.calls[position]!;
   const action = scope.program.actions.get(name);
   const effects: ContextEffects = {};
@@ -94,11 +103,17 @@ function run(scope: BatchScope, position: number, args: readonly unknown[]): Cal
       : TIMER_COMMANDS.get(name)?.(timerChangesOf(scope, effects), args[0] as string);
   // A timer has no caller, so its result is not copied.
   const fire = (view: object): void => void requireSynchronous(invoke(view), "an action");
+  const admit = (growth: Size): void => {
+    effects.changes?.addSizeTo(growth);
+    if (fired) growth.add(sizeOfTimer(fired.name, fired.args), -1);
+    scope.allowance?.admit(growth);
+  };
   const { threw, value, hasWrites } = runAction(
     scope.begin(),
     timer === undefined ? invoke : fire,
     scope.output,
     scope.keepResult,
+    action && admit,
   );
   effects.isFinished = true;
   const timers = threw ? undefined : effects.changes?.commit();

@@ -11,6 +11,8 @@ export const REPLICATE_METRICS: MetricTable<
   ...CALL_METRICS,
   isReady: ["gauge", "Whether calls and reads are served."],
   stateVersion: ["gauge", "Version of the replicated state."],
+  stateBytes: ["gauge", "Estimated memory of the replicated state."],
+  quotaBytes: ["gauge", "Size beyond which calls cannot grow the state."],
   codeVersion: ["gauge", "This node's version option."],
   overtakenRounds: ["counter", "Rounds of calls that this node had to run again."],
   clockSkewMs: ["gauge", "How far this node's clock is ahead of the other members."],

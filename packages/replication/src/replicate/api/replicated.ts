@@ -83,7 +83,7 @@ export interface Replicated<
    */
   health(): MemberHealth;
   metrics(): ReplicatedMetrics;
-  /** Describes each problem that keeps this node from serving, a wrong clock, failed timers and a failed backup. */
+  /** Describes each problem that keeps this node from serving, a wrong clock, a nearly full state, failed timers and a failed backup. */
   explain(): string[];
   /** Removes this node from the cluster, then stops it. */
   leave(options?: WaitOptions): Promise<void>;
@@ -147,6 +147,10 @@ export interface ReplicatedMetrics extends MemberMetrics, CallMetrics, BackupMet
   /** `status().isReady` as 0 or 1. */
   readonly isReady: number;
   readonly stateVersion: number;
+  /** Same as in `status()`. */
+  readonly stateBytes: number;
+  /** Same as in `status()`. */
+  readonly quotaBytes: number;
   /** This node's `version` option. */
   readonly codeVersion: number;
   /** How often this node had to run calls again, because those of another node came first. */
@@ -178,6 +182,10 @@ export interface ReplicatedStatus {
   readonly learners: readonly string[];
   /** The version of the state; 0 until the cluster has one. */
   readonly version: number;
+  /** The estimated memory of the state and its timers on this node. */
+  readonly stateBytes: number;
+  /** The size beyond which calls cannot grow the state: the lowest quota of all members. */
+  readonly quotaBytes: number;
   /** Only on the leader: the other members, by address. */
   readonly followers: Readonly<Record<string, FollowerLag>> | undefined;
 }

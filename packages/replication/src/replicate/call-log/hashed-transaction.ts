@@ -53,7 +53,9 @@ export class HashedTransaction extends Transaction {
       },
       delete: record,
       set() {},
+      resize() {},
       splice() {},
+      drop() {},
       overwrite: (contents) => record(ArrayBuffer.isView(contents) ? contents : contents.getTime()),
     };
     for (const draft of this.drafts) {

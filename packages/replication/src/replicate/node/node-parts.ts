@@ -19,6 +19,7 @@ import { CLIENT_PREFIX } from "../protocol/client-protocol.ts";
 import { type BackupProfile, Peers } from "../readiness/peers.ts";
 import { Readiness } from "../readiness/readiness.ts";
 import { Reads } from "../readiness/reads.ts";
+import { StateQuota } from "../readiness/state-quota.ts";
 import { Replica } from "../replica/replica.ts";
 import { EntryWriter } from "../rounds/entry-writer.ts";
 import { Runner } from "../rounds/runner.ts";
@@ -36,6 +37,7 @@ export interface Settings {
   readonly program: Program;
   readonly timeoutMs: number;
   readonly maxCommandBytes: number;
+  readonly quotaBytes: number | undefined;
   /** Undefined if the node serves no clients. */
   readonly clientLimits: ClientLimits | undefined;
   readonly readLocalBeforeReady: boolean;
@@ -70,6 +72,7 @@ export interface NodeParts extends EarlyParts {
   readonly member: RunningMember<Replica>;
   readonly peers: Peers;
   readonly readiness: Readiness;
+  readonly quota: StateQuota;
   readonly reads: Reads;
   readonly runner: Runner;
   readonly router: BatchRouter;
@@ -131,9 +134,14 @@ export function createNodeParts(
     isDefault: firstRestore?.isDefault,
     newest: firstRestore?.newest,
   });
-  const peers = new Peers({ ...base, backupProfile });
+  const quota: StateQuota = new StateQuota({
+    ...base,
+    address: member.address,
+    quotasOfPeers: () => peers.quotas,
+  });
+  const peers = new Peers({ ...base, backupProfile, ownQuotaBytes: () => quota.ownBytes });
   const readiness = new Readiness({ ...base, peers, explainMember: () => member.explain() });
-  const shared = { ...base, peers, readiness };
+  const shared = { ...base, peers, readiness, quota };
 
   const reads = new Reads(shared);
   const writer = new EntryWriter(shared);
@@ -157,6 +165,7 @@ export function createNodeParts(
     member,
     peers,
     readiness,
+    quota,
     reads,
     runner,
     router,

@@ -38,6 +38,12 @@ export interface ReplicateOptions<
   /** Time after which a call or a read times out, in milliseconds. @default 10_000 */
   readonly timeoutMs?: number | undefined;
   /**
+   * Size in bytes beyond which calls cannot grow the state. The lowest of all members applies.
+   *
+   * @default about a quarter of the heap
+   */
+  readonly quotaBytes?: number | undefined;
+  /**
    * Whether the node serves the clients of `connect`, or its limits for them. Set it on all nodes.
    *
    * @default false
@@ -78,6 +84,7 @@ const RULES: OptionRules<ReplicateOptions<object, Actions<object>> & EventsOptio
   ...DEFINITION_RULES,
   timeoutMs: is.number({ min: 1, max: 2 ** 31 - 1 }),
   serveClients: { ...CLIENT_LIMITS_RULE, ...is.either(is.boolean, CLIENT_LIMITS_RULE) },
+  quotaBytes: is.integer({ min: 1 }),
   readLocalBeforeReady: is.boolean,
   snapshotAfterIdleMs: is.either(is.number({ min: 0 }), is.oneOf(Infinity)),
   backups: BACKUP_OPTIONS_RULE,
@@ -116,6 +123,7 @@ export async function replicateWith<
     keyRetentionMs,
     timeoutMs = 10_000,
     serveClients = false,
+    quotaBytes,
     readLocalBeforeReady = false,
     snapshotAfterIdleMs,
     backups,
@@ -146,6 +154,7 @@ export async function replicateWith<
     program,
     timeoutMs,
     maxCommandBytes,
+    quotaBytes,
     clientLimits,
     readLocalBeforeReady,
     snapshotAfterIdleMs,

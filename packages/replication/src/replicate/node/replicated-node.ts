@@ -197,6 +197,8 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
       leader,
       ...member.members(),
       version,
+      stateBytes: this.#parts.quota.usedBytes,
+      quotaBytes: this.#parts.quota.lowest.bytes,
       followers: followers && Object.fromEntries(lags),
     };
   }
@@ -221,6 +223,8 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
       isReady: Number(this.status().isReady),
       problems: this.explain().length,
       stateVersion: this.#replica.version,
+      stateBytes: this.#parts.quota.usedBytes,
+      quotaBytes: this.#parts.quota.lowest.bytes,
       codeVersion: this.#settings.program.version,
       overtakenRounds: runner.overtakenRounds,
       clockSkewMs: peers.clockSkewMs,
@@ -242,6 +246,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
     return [
       ...this.#readiness.explain(),
       ...this.#parts.peers.explain(),
+      ...this.#parts.quota.explain(),
       ...this.#replica.timers.explain(),
       ...(this.#parts.backups?.explain() ?? []),
     ];
@@ -332,6 +337,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
     server?.stop();
     router.stop();
     peers.stop();
+    this.#parts.quota.stop();
     await member.stop();
     await calls.drained;
   }

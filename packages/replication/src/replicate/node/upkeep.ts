@@ -6,6 +6,7 @@ import type { TimerFiring } from "../calls/fire-timers.ts";
 import type { KeyExpiry } from "../calls/key-expiry.ts";
 import type { Peers } from "../readiness/peers.ts";
 import type { Readiness } from "../readiness/readiness.ts";
+import type { StateQuota } from "../readiness/state-quota.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Runner } from "../rounds/runner.ts";
 import type { StateSync } from "../transfer/state-sync.ts";
@@ -15,6 +16,7 @@ interface Parts {
   readonly log: ReconfigurableNode<Replica>;
   readonly readiness: Readiness;
   readonly peers: Peers;
+  readonly quota: StateQuota;
   readonly sync: StateSync;
   readonly runner: Runner;
   readonly timers: TimerFiring;
@@ -92,6 +94,7 @@ export class Upkeep {
     const { peers, readiness, sync, runner, timers, keyExpiry } = this.#parts;
     peers.pollIfDue();
     this.#warnAboutClocks();
+    this.#parts.quota.step();
     // These phases depend on the members' profiles, which end no wait when they arrive.
     if (readiness.phase === "in-doubt" || readiness.phase === "out-of-sync") readiness.notify();
     await sync.step();

@@ -65,6 +65,8 @@ export async function reportCluster(
       !!leader &&
       members.every(({ state, problems }) => state === "ready" && problems.length === 0),
     stateVersion: view.version,
+    stateBytes: view.stateBytes ?? null,
+    quotaBytes: view.quotaBytes ?? null,
     members,
   };
 }

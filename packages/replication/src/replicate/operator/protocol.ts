@@ -58,6 +58,9 @@ export interface ClusterReport {
   /** Whether there is a leader, and every member is caught up and reports no problem. */
   readonly isHealthy: boolean;
   readonly stateVersion: number;
+  /** Null if the leader runs release 0.3.0. */
+  readonly stateBytes: number | null;
+  readonly quotaBytes: number | null;
   readonly members: readonly MemberReport[];
 }
 

@@ -13,6 +13,7 @@ interface Parts {
   /** Whether all members read this same clock, as in a test cluster. */
   readonly isClockShared: boolean;
   readonly backupProfile: () => BackupProfile;
+  readonly ownQuotaBytes: () => number;
 }
 
 /** A node's options for backups. */
@@ -39,6 +40,8 @@ interface Profile {
   readonly hasDoubt: boolean;
   /** The longest time that the pending migration has taken on this node. */
   readonly migrationMs: number;
+  /** Absent on release 0.3.0. */
+  readonly quotaBytes?: number;
   readonly backups?: BackupProfile | undefined;
 }
 
@@ -63,6 +66,8 @@ const MAX_LOG_LEAD_MS = 15_000;
 /** The code and the clocks of the other running members. */
 export class Peers {
   readonly stop: Unsubscribe;
+  /** The quota of each member. Retained while it is silent, because it must be able to return. */
+  readonly quotas: Map<string, number> = new Map();
   readonly #parts: Parts;
   /** The members that are running. `#prune` drops those that are silent for `SILENCE_MS`. */
   readonly #peers = new Map<string, Peer>();
@@ -258,6 +263,7 @@ export class Peers {
     const lastContactMs = this.#parts.clock.now();
     this.#migrationMs.set(node, migrationMs);
     this.#storesKeys.set(node, profile.storesKeys === true);
+    this.quotas.set(node, profile.quotaBytes ?? Infinity);
     this.#peers.set(node, { version, logsWrites, hasDoubt, backups, offset, lastContactMs });
   }
 
@@ -267,6 +273,7 @@ export class Peers {
       if (members.includes(node)) continue;
       this.#migrationMs.delete(node);
       this.#storesKeys.delete(node);
+      this.quotas.delete(node);
     }
     for (const [node, { lastContactMs }] of this.#peers) {
       if (this.#parts.clock.now() - lastContactMs > SILENCE_MS) this.#peers.delete(node);
@@ -313,6 +320,7 @@ export class Peers {
       storesKeys: true,
       hasDoubt: log.machine.doubt !== undefined,
       migrationMs: this.#pendingMigrationMs,
+      quotaBytes: this.#parts.ownQuotaBytes(),
       backups: this.#parts.backupProfile(),
     };
     return Buffer.from(JSON.stringify(profile));

@@ -30,8 +30,10 @@ import {
 } from "../entries/entry.ts";
 import { AppliedRound, type TimerArguments } from "../history/action-history.ts";
 import { StoredKeys } from "../keys/stored-keys.ts";
+import { OverflowError } from "../state/engine-limits.ts";
 import { FrozenState } from "../state/frozen-state.ts";
 import { adjustKeyCount } from "../state/object-facts.ts";
+import { sizeOfState } from "../state/state-size.ts";
 import { setProperty } from "../state/value-kind.ts";
 import { applyWrites } from "../state/write-decoder.ts";
 import { type ScheduledCall, Timers } from "../timers/timers.ts";
@@ -209,8 +211,14 @@ export class Replica implements StateMachine {
     for (const { index, command } of entries) {
       this.#progress.index = index;
       const entry = decodeEntry(command);
-      if (!isOfCallLog(command)) this.#applyEntry(entry);
-      else if (this.#verification) this.#replay(entry, this.#verification);
+      try {
+        if (!isOfCallLog(command)) this.#applyEntry(entry);
+        else if (this.#verification) this.#replay(entry, this.#verification);
+      } catch (error) {
+        if (!(error instanceof OverflowError)) throw error;
+        // No replica has ever applied this call or the rest of its round, or acknowledged them.
+        this.#replaced();
+      }
     }
     for (const observer of this.#observers) observer.advanced?.();
     return entries.map(() => NO_RESULT);
@@ -380,6 +388,7 @@ export class Replica implements StateMachine {
     this.#preserve(this.#state);
     for (const [name, value] of missing) setProperty(this.#state, name, value);
     adjustKeyCount(this.#state, missing.length);
+    sizeOfState(this.#state).needsScan = true;
     this.#findNewProperties();
     if (missing.length === 0) return;
     for (const observer of this.#observers) observer.changed?.(this.index, []);

@@ -3,6 +3,7 @@ import { ReplicationError } from "../../replication-error.ts";
 import type { StoredKey } from "../keys/stored-keys.ts";
 import type { FrozenState } from "../state/frozen-state.ts";
 import { decodeValue, encodeState, StateDecoder } from "../state/state-codec.ts";
+import { StateSize } from "../state/state-size.ts";
 import type { ScheduledCall } from "../timers/timers.ts";
 
 /** The contents of a snapshot or a backup. */
@@ -58,7 +59,7 @@ export async function decodeImage(
     source.take(Buffer.from(await source.take(4)).readUInt32LE());
   const header = decodeValue(await next());
   const decodeFrames = async (): Promise<object> => {
-    const decoder = new StateDecoder();
+    const decoder = new StateDecoder(new StateSize());
     for (let frame = await next(); frame.length > 0; frame = await next()) decoder.add(frame);
     return decoder.finish();
   };

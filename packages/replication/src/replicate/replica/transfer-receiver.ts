@@ -1,6 +1,7 @@
 import type { Install, TransferEntry } from "../entries/entry.ts";
 import type { StoredKey } from "../keys/stored-keys.ts";
 import { StateDecoder } from "../state/state-codec.ts";
+import { StateSize } from "../state/state-size.ts";
 
 /** A transfer in progress. Calls are suspended until it is installed or aborted. */
 export interface Transfer {
@@ -82,7 +83,7 @@ export class TransferReceiver {
 /** Decodes a transfer's frames as they arrive, so that its installation does not block the node. */
 class TransferDecoder {
   readonly #values: object[] = [];
-  #decoder = new StateDecoder();
+  #decoder = new StateDecoder(new StateSize());
   #decodedFrames = 0;
 
   /** @param count The number of frames that have all their parts. */
@@ -91,7 +92,7 @@ class TransferDecoder {
       this.#decoder.add(Buffer.concat(frames[this.#decodedFrames]!));
       if (!this.#decoder.isComplete) continue;
       this.#values.push(this.#decoder.finish());
-      this.#decoder = new StateDecoder();
+      this.#decoder = new StateDecoder(new StateSize());
     }
   }
 

@@ -1,5 +1,6 @@
 /** Runs the waiting batches on the committed state, without changing it. */
 import type { Clock } from "@quorate/runtime";
+import type { Allowance } from "../actions/allowance.ts";
 import { type RoundScope, runBatch, tentatively } from "../actions/run-batch.ts";
 import type { Program } from "../definition/definition.ts";
 import type { RanBatch, Round } from "../entries/entry.ts";
@@ -26,9 +27,11 @@ export function runRound(
   submissions: readonly Submission[],
   clock: Pick<Clock, "now">,
   isUnpredictable = true,
+  allowance?: Allowance,
 ): RoundResult {
   const deadlineMs = clock.now() + ROUND.durationMs;
   return tentatively(program, replica, (scope) => {
+    scope.allowance = allowance;
     const sequences = new Map<string, number>();
     const batches: RanBatch[] = [];
     let count = 0;

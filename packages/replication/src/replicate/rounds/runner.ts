@@ -4,6 +4,7 @@ import type { ReplicatedLog } from "../../replicated-log.ts";
 import type { Program } from "../definition/definition.ts";
 import type { Round } from "../entries/entry.ts";
 import type { Readiness } from "../readiness/readiness.ts";
+import type { StateQuota } from "../readiness/state-quota.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { EntryWriter } from "./entry-writer.ts";
 import { runRound } from "./run-round.ts";
@@ -15,6 +16,7 @@ interface Parts {
   readonly log: ReplicatedLog<Replica>;
   readonly writer: EntryWriter;
   readonly readiness: Readiness;
+  readonly quota: Pick<StateQuota, "allowance">;
   readonly clock: Clock;
   /** False with an injected random source, whose runs must be reproducible. */
   readonly isUnpredictable: boolean;
@@ -236,7 +238,14 @@ export class Runner {
     const { program, clock, isUnpredictable } = this.#parts;
     for (;;) {
       const submissions = this.#waiting.map(({ submission }) => submission);
-      const result = runRound(program, this.#replica, submissions, clock, isUnpredictable);
+      const result = runRound(
+        program,
+        this.#replica,
+        submissions,
+        clock,
+        isUnpredictable,
+        this.#parts.quota.allowance(),
+      );
       if ("round" in result) return [result.round, this.#waiting.slice(0, result.count)];
       this.#waiting.splice(result.declined, 1)[0]!.resolve("declined");
     }

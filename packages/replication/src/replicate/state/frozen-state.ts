@@ -30,7 +30,7 @@ export class FrozenState {
 }
 
 /** A shallow copy of an object of the state. */
-interface Contents {
+export interface Contents {
   /** The keys of an object or a Map. */
   readonly keys?: readonly unknown[];
   /** Empty for a Date or a byte array. */

@@ -1,7 +1,9 @@
 /** Work on a whole state, done in slices so that it does not block the node. */
 import { type Clock, pause } from "@quorate/runtime";
 import { copyContents, type FrozenState } from "./frozen-state.ts";
+import { referenceCounts } from "./object-facts.ts";
 import { encodeState, StateDecoder } from "./state-codec.ts";
+import { Size, sizeOfState } from "./state-size.ts";
 import { isObject, isScalar, kindOf } from "./value-kind.ts";
 
 /** Each is about 20 ms of work. */
@@ -30,6 +32,33 @@ export async function copyInSlices(
   const decoder = new StateDecoder();
   for await (const frame of encodeInSlices(clock, state, frozen)) decoder.add(frame);
   return decoder.finish();
+}
+
+/** Corrects the recorded size of a state that has just been frozen. */
+export async function measureInSlices(
+  clock: Clock,
+  state: object,
+  frozen: FrozenState,
+): Promise<void> {
+  const size = sizeOfState(state);
+  const error = new Size().add(size, -1);
+  size.needsScan = false;
+  const shared = new Set([state]);
+  const unvisited = [state];
+  let count = 0;
+  for (let object = unvisited.pop(); object; object = unvisited.pop()) {
+    const contents = frozen.contentsOf(object);
+    error.addObject(object, contents);
+    for (const value of contents.values) {
+      if (!isObject(value) || shared.has(value)) continue;
+      if (referenceCounts.has(value)) shared.add(value);
+      unvisited.push(value);
+    }
+    if ((count += contents.values.length + 1) < SLICE.values) continue;
+    count = 0;
+    await pause(clock, 0);
+  }
+  size.add(error);
 }
 
 /**

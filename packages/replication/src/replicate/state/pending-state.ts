@@ -1,4 +1,5 @@
 import { type Entries, Overlay } from "./overlay.ts";
+import { COMMITTED, sizeOfState } from "./state-size.ts";
 import { emptyObjectLike, kindOf, setProperty } from "./value-kind.ts";
 
 /**
@@ -11,6 +12,8 @@ export class PendingState {
   readonly #overlays = new Map<object, Overlay>();
   /** Reverse the changes to arrays, Dates and byte arrays, which are made in place. */
   readonly #undoSteps: (() => void)[] = [];
+  /** The references that objects have gained or lost. */
+  #gained: Map<object, number> | undefined;
 
   private constructor(root: object) {
     this.root = root;
@@ -18,6 +21,7 @@ export class PendingState {
 
   /** Calls `use`, and leaves `root` as it was. */
   static over<Result>(root: object, use: (pending: PendingState) => Result): Result {
+    sizeOfState(root); // The counts of references must be known before the first change.
     const pending = new PendingState(root);
     try {
       return use(pending);
@@ -34,6 +38,15 @@ export class PendingState {
     const overlay = new Overlay(entries);
     this.#overlays.set(object, overlay);
     return overlay;
+  }
+
+  referencesTo(object: object): number {
+    return COMMITTED.referencesTo(object) + (this.#gained?.get(object) ?? 0);
+  }
+
+  addReferences(gains: ReadonlyMap<object, number>): void {
+    const gained = (this.#gained ??= new Map<object, number>());
+    gains.forEach((gain, object) => gain && gained.set(object, (gained.get(object) ?? 0) + gain));
   }
 
   changedInPlace(undo: () => void): void {

@@ -1,7 +1,7 @@
 import { CollectionDraft } from "./collection-draft.ts";
 import { type Draft, type DraftScope, type WrapNext, usedAfterReturn } from "./draft.ts";
 import { LazyCopy } from "./lazy-copy.ts";
-import { hasFewKeys, MAX_SMALL_ENTRIES, possiblyShared } from "./object-facts.ts";
+import { keyCountOf, MAX_SMALL_ENTRIES, referenceCounts } from "./object-facts.ts";
 import { ValueCopier } from "./value-copier.ts";
 import { copyLeaf, isObject, kindOf } from "./value-kind.ts";
 
@@ -112,7 +112,7 @@ export class QueryScope implements DraftScope {
   }
 
   #copyRecord(record: Fields): Fields | undefined {
-    if (!hasFewKeys(record)) return undefined;
+    if (keyCountOf(record) > MAX_SMALL_ENTRIES) return undefined;
     let isFlat = true;
     for (const key in record) {
       const field = record[key];
@@ -127,7 +127,7 @@ export class QueryScope implements DraftScope {
   }
 
   #register<Copy extends object>(value: object, copy: Copy): Copy {
-    if (possiblyShared.has(value)) this.#index.set(value, copy);
+    if (referenceCounts.has(value)) this.#index.set(value, copy);
     return copy;
   }
 

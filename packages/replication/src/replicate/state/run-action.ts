@@ -1,5 +1,6 @@
 import { ReplicationError } from "../../replication-error.ts";
 import { QueryScope } from "./query-scope.ts";
+import type { Size } from "./state-size.ts";
 import type { Transaction } from "./transaction.ts";
 import { isObject } from "./value-kind.ts";
 import type { WriteOutput } from "./write-encoder.ts";
@@ -29,19 +30,21 @@ export function requireOutsideAction(name: string): void {
  *
  * @param keepResult Receives a copy of the result, and can throw to roll the action back. Without
  * it, the result is not copied.
+ * @param admit Same as in `Transaction.commit`.
  */
 export function runAction(
   transaction: Transaction,
   action: (view: object) => unknown,
   output: WriteOutput,
   keepResult?: (copy: unknown) => unknown,
+  admit?: (growth: Size) => void,
 ): ActionResult {
   const { length } = output.writer;
   isActionRunning = true;
   try {
     const returned = requireSynchronous(action(transaction.root), "an action");
     const value = keepResult?.(transaction.detach(returned));
-    return { threw: false, value, hasWrites: transaction.commit(output) };
+    return { threw: false, value, hasWrites: transaction.commit(output, admit) };
   } catch (error) {
     const value = detachThrown(transaction, error);
     transaction.rollback();

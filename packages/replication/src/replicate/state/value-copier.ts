@@ -18,6 +18,8 @@ export interface CopyRules {
   readonly lenient?: boolean;
   /** Called with each scalar and key, the kind of each object, and the contents of each leaf. */
   readonly visit?: (value: unknown) => void;
+  /** Called before each byte array is copied, with the total length of all so far. May throw. */
+  readonly beforeBytes?: (total: number) => unknown;
   /** Stops the copy as soon as its serialized size is certain to exceed this. */
   readonly limit?: SizeLimit | undefined;
 }
@@ -58,6 +60,7 @@ export class ValueCopier {
   #copies: Map<object, object> | undefined;
   readonly #unfilled: Unfilled[] = [];
   #holes = 0;
+  #copiedBytes = 0;
   /** A lower bound of the serialized size, counted only if there is a limit. */
   #leastBytes = 0;
 
@@ -86,6 +89,7 @@ export class ValueCopier {
     const kind = kindOf(source);
     if (!kind) return this.#reject(value, parent, key);
     this.#count(kind);
+    if (kind === "bytes") this.#reserveBytes((source as Uint8Array).length, parent, key);
     let copy: object;
     if (kind === "date" || kind === "bytes") {
       copy = copyLeaf(source as Date | Uint8Array);
@@ -143,6 +147,17 @@ export class ValueCopier {
     // The tag, and at least a byte for each character or for the end of a container.
     this.#leastBytes += typeof value === "string" ? 1 + value.length : isObject(value) ? 2 : 1;
     if (typeof value === "number") this.#leastBytes += 8;
+    this.#requireLimit(limit, parent, key);
+  }
+
+  #reserveBytes(length: number, parent: Unfilled | undefined, key: unknown): void {
+    const { limit, beforeBytes } = this.#rules;
+    beforeBytes?.((this.#copiedBytes += length));
+    this.#leastBytes += length;
+    if (limit) this.#requireLimit(limit, parent, key);
+  }
+
+  #requireLimit(limit: SizeLimit, parent: Unfilled | undefined, key: unknown): void {
     if (this.#leastBytes <= limit.bytes) return;
     const problem = `takes the call past ${limit.bytes} bytes, which exceeds ${limit.name}`;
     throw new ReplicationError("too-large", `${pathOf(parent, key)} ${problem}`);

@@ -13,6 +13,7 @@ export function kindOf(value: object): ValueKind | undefined {
   if (prototype === Array.prototype && Array.isArray(value)) return "array";
   if (prototype === Buffer.prototype && types.isUint8Array(value)) return "bytes";
   if (prototype === Map.prototype && types.isMap(value)) return "map";
+  if (prototype === Date.prototype && types.isDate(value)) return "date";
   switch (prototype.constructor?.name) {
     case undefined: {
       // Fastify and some parsers create dictionaries whose prototype is an empty dictionary.

@@ -1,8 +1,10 @@
 import type { ByteReader } from "../../core/byte-reader.ts";
 import { ReplicationError } from "../../replication-error.ts";
-import { adjustKeyCount, possiblyShared } from "./object-facts.ts";
+import { hasRoom, insert, OverflowError } from "./engine-limits.ts";
+import { adjustKeyCount, keyCountOf } from "./object-facts.ts";
 import { replaceRange } from "./splice.ts";
 import { readObject, readScalar, TAG } from "./state-codec.ts";
+import { applyChange, SizeChange, sizeOfState } from "./state-size.ts";
 import { isObject, setProperty } from "./value-kind.ts";
 import { OP, readCount, WRITE_TAG } from "./write-format.ts";
 
@@ -21,66 +23,79 @@ interface Write {
  *
  * @param onTouch Called with each object before it changes.
  * @throws {ReplicationError} `corrupt`.
+ * @throws {OverflowError} Before any change.
  */
 export function applyWrites(
   reader: ByteReader,
   state: object,
   onTouch?: (object: object) => void,
 ): void {
-  const decoder = new WriteDecoder(reader, state);
+  const size = sizeOfState(state);
+  const change = new SizeChange();
   // Names refer to the state before the call, so all are resolved before the first change.
-  const writes = decoder.readAll();
-  const { gained } = decoder;
-  const lose = gained && ((value: unknown): void => countReference(gained, value, -1));
+  const writes = new WriteDecoder(reader, state, change).readAll();
+  requireRoom(writes);
   for (const write of writes) {
     onTouch?.(write.target);
-    execute(write, lose);
+    execute(write, change);
   }
-  gained?.forEach((count, object) => count > 0 && possiblyShared.add(object as object));
+  applyChange(size, change);
+}
+
+/** Release 0.3.0 logged writes that overflow a Map or a Set. */
+function requireRoom(writes: readonly Write[]): void {
+  let changes: Map<object, { readonly deleted: Set<unknown>; added: number }> | undefined;
+  for (const { op, target, key } of writes) {
+    if (!(target instanceof Map || target instanceof Set) || hasRoom(target, writes.length))
+      continue;
+    changes ??= new Map();
+    const change = changes.getOrInsert(target, { deleted: new Set(), added: 0 });
+    if (op === OP.delete) change.deleted.add(key);
+    else if (!target.has(key) || change.deleted.has(key)) change.added++;
+    if (!hasRoom(target, change.added - change.deleted.size)) throw new OverflowError();
+  }
 }
 
 function valueAt(container: object, key: unknown): unknown {
   return container instanceof Map ? container.get(key) : Reflect.get(container, key as string);
 }
 
-function countReference(gained: Map<unknown, number>, value: unknown, change: 1 | -1): void {
-  const count = gained.get(value);
-  if (count !== undefined || change === 1) gained.set(value, (count ?? 0) + change);
-}
-
-/** @param lose Called with each value that the write removes or replaces. */
-function execute({ op, target, key, count, value }: Write, lose?: (value: unknown) => void): void {
+function execute({ op, target, key, count, value }: Write, change: SizeChange): void {
   if (op === OP.time) (target as Date).setTime(value as number);
   else if (op === OP.bytes) (target as Uint8Array).set(value as Uint8Array, key as number);
   else if (Array.isArray(target)) {
-    if (lose) for (let at = 0; at < count; at++) lose(target[(key as number) + at]);
+    for (let at = 0; at < count; at++) change.removeEntry("array", 0, target[(key as number) + at]);
+    for (const item of value as unknown[]) change.addEntry("array", 0, item);
     replaceRange(target, key as number, count, value as unknown[]);
-  } else if (target instanceof Set) {
-    if (op === OP.set) target.add(key);
-    else target.delete(key);
-  } else if (target instanceof Map) {
-    lose?.(target.get(key));
-    if (op === OP.set) target.set(key, value);
-    else target.delete(key);
+  } else if (target instanceof Set || target instanceof Map) {
+    const kind = target instanceof Map ? "map" : "set";
+    if (target.has(key)) change.removeEntry(kind, key, kind === "map" ? valueAt(target, key) : key);
+    if (op === OP.delete) return void target.delete(key);
+    change.addEntry(kind, key, kind === "map" ? value : key);
+    insert(target, key, value);
   } else {
     const wasPresent = Object.hasOwn(target, key as string);
-    if (wasPresent) lose?.(Reflect.get(target, key as string));
-    if (wasPresent !== (op === OP.set)) adjustKeyCount(target, wasPresent ? -1 : 1);
-    if (op === OP.set) setProperty(target, key as string, value);
-    else Reflect.deleteProperty(target, key as string);
+    if (wasPresent) change.removeEntry("object", key, Reflect.get(target, key as string));
+    if (wasPresent !== (op === OP.set)) {
+      change.resize(keyCountOf(target), wasPresent ? -1 : 1);
+      adjustKeyCount(target, wasPresent ? -1 : 1);
+    }
+    if (op === OP.delete) return void Reflect.deleteProperty(target, key as string);
+    change.addEntry("object", key, value);
+    setProperty(target, key as string, value);
   }
 }
 
 /** Decodes the format of `write-format.ts`. */
 class WriteDecoder {
-  /** The references that each existing object gains. Queries must know which ones are shared. */
-  gained: Map<unknown, number> | undefined;
+  readonly #change: SizeChange;
   readonly #reader: ByteReader;
   readonly #named: object[];
   readonly #created: object[] = [];
   readonly #unfilled: object[] = [];
 
-  constructor(reader: ByteReader, state: object) {
+  constructor(reader: ByteReader, state: object, change: SizeChange) {
+    this.#change = change;
     this.#reader = reader;
     this.#named = [state];
   }
@@ -91,6 +106,7 @@ class WriteDecoder {
       writes.push(this.#read(op));
       this.#fill();
     }
+    for (const object of this.#created) this.#change.addObject(object);
     return writes;
   }
 
@@ -128,14 +144,9 @@ class WriteDecoder {
     const reader = this.#reader;
     if (tag === WRITE_TAG.count) return readCount(reader);
     if (tag === WRITE_TAG.shortText) return reader.name();
-    if (tag === WRITE_TAG.existing) {
-      const object = this.#find();
-      countReference((this.gained ??= new Map<unknown, number>()), object, 1);
-      return object;
-    }
-    if (tag === TAG.reference) {
-      const object = this.#created[readCount(reader)]!;
-      possiblyShared.add(object);
+    if (tag === WRITE_TAG.existing || tag === TAG.reference) {
+      const object = tag === TAG.reference ? this.#created[readCount(reader)]! : this.#find();
+      this.#change.share(object);
       return object;
     }
     if (tag < TAG.object) return readScalar(tag, reader);
@@ -173,7 +184,7 @@ class WriteDecoder {
     const start = readCount(this.#reader);
     for (let at = start, end = start + readCount(this.#reader); at < end; at++) {
       const item = source[at];
-      if (isObject(item)) possiblyShared.add(item);
+      if (isObject(item)) this.#change.share(item);
       items.push(item);
     }
   }

@@ -2,9 +2,12 @@ import type { ByteWriter } from "../../core/byte-writer.ts";
 import { ReplicationError } from "../../replication-error.ts";
 import { ArrayDraft } from "./array-draft.ts";
 import type { Draft, Writes } from "./draft.ts";
+import { requireWithinLimit } from "./engine-limits.ts";
+import { keyCountOf } from "./object-facts.ts";
 import { NEEDS_UTF16, TAG, writeObjectStart, writeScalar } from "./state-codec.ts";
+import { SizeChange } from "./state-size.ts";
 import { ValueCopier } from "./value-copier.ts";
-import { isObject, isScalar, kindOf } from "./value-kind.ts";
+import { isObject, isScalar, kindOf, type ValueKind } from "./value-kind.ts";
 import { MAX_COUNT, OP, WRITE_TAG, writeCount } from "./write-format.ts";
 
 /** Where the writes of a batch go. */
@@ -27,6 +30,7 @@ const MAX_EQUAL_BYTES = 32;
 export class WriteEncoder implements Writes {
   /** The draft that is being prepared. */
   target!: Draft;
+  readonly change: SizeChange = new SizeChange();
   readonly #writer: ByteWriter;
   readonly #start: number;
   readonly #maxBytes: number;
@@ -46,27 +50,50 @@ export class WriteEncoder implements Writes {
 
   adopt(value: unknown, key: unknown): unknown {
     if (isScalar(value)) return value;
-    this.#copier ??= new ValueCopier({ keep: (object) => this.#draftOf(object)?.base });
+    this.#copier ??= new ValueCopier({
+      keep: (object) => this.#draftOf(object)?.base,
+      beforeBytes: (total) => total > this.#maxBytes && this.#requireRoom(total),
+    });
     return this.#copier.copy(value, () => `the value written to ${JSON.stringify(String(key))}`);
   }
 
-  delete(key: unknown): void {
+  delete(key: unknown, removed: unknown): void {
+    this.change.removeEntry(this.#targetKind, key, removed);
     this.#begin(OP.delete);
     this.#value(key);
   }
 
-  set(key: unknown, copy: unknown, replaced: unknown): void {
+  set(key: unknown, copy: unknown, replaced: unknown, isNew: boolean): void {
     const suffix = suffixOf(copy, replaced);
+    if (suffix !== undefined) requireWithinLimit("string", (copy as string).length);
+    const kind = this.#targetKind;
+    if (!isNew) this.change.removeEntry(kind, key, replaced);
+    this.change.addEntry(kind, key, copy);
     this.#begin(suffix === undefined ? OP.set : OP.append);
     this.#value(key);
-    if (!(this.target.base instanceof Set)) this.#value(suffix ?? copy, replaced);
+    if (kind !== "set") this.#value(suffix ?? copy, replaced);
     this.#fill();
+  }
+
+  resize(earlierGrowth: number, growth: number): void {
+    const kind = this.#targetKind;
+    const { base } = this.target;
+    const count = earlierGrowth + (kind === "object" ? keyCountOf(base) : (base as Set<0>).size);
+    if (growth > 0) requireWithinLimit(kind, count + growth);
+    if (kind === "object") this.change.resize(count, growth);
+  }
+
+  drop(elements: readonly unknown[]): void {
+    for (const element of elements) this.change.removeEntry("array", 0, element);
   }
 
   splice(start: number, count: number, copies: readonly unknown[]): void {
     this.#begin(OP.splice);
     for (const number of [start, count, copies.length]) writeCount(this.#writer, number);
-    for (const copy of copies) this.#value(copy);
+    for (const copy of copies) {
+      this.change.addEntry("array", 0, copy);
+      this.#value(copy);
+    }
     this.#fill();
   }
 
@@ -90,6 +117,12 @@ export class WriteEncoder implements Writes {
     this.#requireRoom(1);
     this.#writer.byte(OP.end);
     return true;
+  }
+
+  /** For a target that has keys. */
+  get #targetKind(): Extract<ValueKind, "map" | "set" | "object"> {
+    const { base } = this.target;
+    return base instanceof Map ? "map" : base instanceof Set ? "set" : "object";
   }
 
   #begin(op: number): ByteWriter {
@@ -125,12 +158,17 @@ export class WriteEncoder implements Writes {
     const writer = this.#writer;
     const draft = this.#draftOf(object);
     if (draft) {
+      this.change.share(draft.base);
       writer.byte(WRITE_TAG.existing);
       return this.#name(draft);
     }
     const created = (this.#created ??= new Map<object, number>());
     const number = created.get(object);
-    if (number !== undefined) return writeCount(writer.byte(TAG.reference), number);
+    if (number !== undefined) {
+      this.change.share(object);
+      return writeCount(writer.byte(TAG.reference), number);
+    }
+    this.change.addObject(object);
     created.set(object, created.size);
     if (ArrayBuffer.isView(object)) this.#requireRoom(object.byteLength);
     if (writeObjectStart(writer, object)) this.#unfilled.push([object, replaced]);
@@ -168,6 +206,7 @@ export class WriteEncoder implements Writes {
    * the same order. Those are written as ranges.
    */
   #fillArray(items: readonly unknown[], replaced: unknown): void {
+    requireWithinLimit("array", items.length);
     writeCount(this.#writer, items.length);
     const draft = Array.isArray(replaced) ? this.#draftOf(replaced) : undefined;
     const source = draft instanceof ArrayDraft ? draft : undefined;
@@ -197,6 +236,8 @@ export class WriteEncoder implements Writes {
     )
       count++;
     if (count === 0) return 0;
+    for (let next = at; next < at + count; next++)
+      if (isObject(items[next])) this.change.share(items[next] as object);
     this.#writer.byte(WRITE_TAG.range);
     this.#name(source);
     writeCount(this.#writer, origin);

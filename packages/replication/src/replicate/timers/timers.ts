@@ -4,8 +4,10 @@ import { describeValue, is } from "@quorate/runtime/options/internal";
 import { requireThat } from "../../driver/node-options.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
 import type { Program } from "../definition/definition.ts";
+import { Size } from "../state/state-size.ts";
 import { ValueCopier } from "../state/value-copier.ts";
 import { FailedTimers, type Failure, type TimerFailure } from "./failed-timers.ts";
+import { sizeOfTimer } from "./timer-size.ts";
 
 /** A call that runs at or after `atMs`. Neither it nor its arguments are ever changed. */
 export interface ScheduledCall {
@@ -41,6 +43,8 @@ const isBefore = (a: Queued, b: Queued): boolean =>
 /** The pending and the failed timers of a replica. */
 export class Timers {
   failed: FailedTimers;
+  /** The size of the pending timers. */
+  readonly used: Size = new Size();
   readonly #actions: Program["actions"];
   readonly #byName = new Map<string, Queued>();
   /**
@@ -122,6 +126,9 @@ export class Timers {
 
   #set(name: string, queued: Queued | undefined): void {
     if (this.#before?.has(name) === false) this.#before.set(name, this.#byName.get(name));
+    const old = this.get(name);
+    if (old) this.used.add(sizeOfTimer(name, old.args), -1);
+    if (queued) this.used.add(sizeOfTimer(name, queued.timer.args));
     if (queued) this.#byName.set(name, queued);
     else this.#byName.delete(name);
     if (this.#queued > 2 * this.size + HEAP_SLACK) {
@@ -228,6 +235,15 @@ export class TimerChanges {
       this.schedule(free, failure.atMs, action, args);
     }
     return this.discard(name);
+  }
+
+  /** Adds the net size of the timers that are scheduled and cancelled to `growth`. */
+  addSizeTo(growth: Size): void {
+    for (const [name, write] of this.#changes) {
+      const old = this.#timers.get(name);
+      if (old) growth.add(sizeOfTimer(name, old.args), -1);
+      if (write.kind === "schedule") growth.add(sizeOfTimer(name, write.timer.args));
+    }
   }
 
   /** Applies the changes, and returns them. */

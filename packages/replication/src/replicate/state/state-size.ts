@@ -1,0 +1,121 @@
+/**
+ * The size of a state. It is measured while the state is decoded, and then follows each call's
+ * writes. Counts of references show when an object has left the state.
+ */
+import { type Contents, copyContents } from "./frozen-state.ts";
+import { entryBytes, ownBytes, tableBytes } from "./object-bytes.ts";
+import { referenceCounts } from "./object-facts.ts";
+import { isObject, kindOf, type ValueKind } from "./value-kind.ts";
+
+/** The size of some values, or a change of it. */
+export class Size {
+  /** Estimated memory, including the contents of byte arrays. */
+  bytes = 0;
+  objects = 0;
+
+  add({ bytes, objects }: Size, sign: 1 | -1 = 1): this {
+    this.bytes += sign * bytes;
+    this.objects += sign * objects;
+    return this;
+  }
+
+  /** Counts one object, without those that it refers to. */
+  addObject(object: object, contents: Contents = copyContents(object), sign: 1 | -1 = 1): void {
+    this.bytes += sign * ownBytes(object, kindOf(object)!, contents);
+    this.objects += sign;
+  }
+}
+
+export class StateSize extends Size {
+  /** True if only a scan can tell the exact size, as after the removal of objects in a cycle. */
+  needsScan = false;
+}
+
+/** By the root of each state. */
+export const stateSizes: WeakMap<object, StateSize> = new WeakMap();
+
+/** Scans the state only if no decoder has measured it. */
+export function sizeOfState(root: object): StateSize {
+  return stateSizes.get(root) ?? stateSizes.getOrInsert(root, new StateSize().add(measure(root)));
+}
+
+/** Scans a value, and records the counts of references that are not known yet. */
+export function measure(root: object): Size {
+  const size = new Size();
+  const counts = new Map([[root, 1]]);
+  for (const object of counts.keys()) {
+    const contents = copyContents(object);
+    size.addObject(object, contents);
+    for (const value of contents.values)
+      if (isObject(value)) counts.set(value, (counts.get(value) ?? 0) + 1);
+  }
+  for (const [object, count] of counts) if (count > 1) referenceCounts.getOrInsert(object, count);
+  return size;
+}
+
+/** The state after a call, as `SizeChange` needs it. */
+export interface ChangedState {
+  /** The references to an object before the call. */
+  referencesTo(object: object): number;
+  contentsOf(object: object): object;
+}
+
+/** Adds up what the writes of one call change. The node that runs it and each replica do this. */
+export class SizeChange extends StateSize {
+  /** The references that objects have gained or lost, beyond the first to a new one. */
+  gained: Map<object, number> | undefined;
+  /** One element for each reference that has been removed. */
+  #lost: object[] | undefined;
+
+  /** Counts a further reference to an object. */
+  share(object: object): void {
+    const gained = (this.gained ??= new Map<object, number>());
+    gained.set(object, (gained.get(object) ?? 0) + 1);
+  }
+
+  addEntry(kind: ValueKind, key: unknown, value: unknown): void {
+    this.bytes += entryBytes(kind, key, value);
+  }
+
+  removeEntry(kind: ValueKind, key: unknown, value: unknown): void {
+    this.bytes -= entryBytes(kind, key, value);
+    if (isObject(value)) (this.#lost ??= []).push(value);
+  }
+
+  /** Counts a change in the number of a plain object's keys. */
+  resize(keyCount: number, growth: number): void {
+    this.bytes += tableBytes(keyCount + growth) - tableBytes(keyCount);
+  }
+
+  /** Subtracts the objects that have lost their last reference. Call it after all writes. */
+  finish(state: ChangedState): void {
+    const lost = this.#lost;
+    for (let object = lost?.pop(); object; object = lost!.pop()) {
+      const gain = (this.gained?.get(object) ?? 0) - 1;
+      if (state.referencesTo(object) + gain > 0) {
+        (this.gained ??= new Map()).set(object, gain);
+        // The remaining references may all come from objects that only this one leads to.
+        this.needsScan = true;
+        continue;
+      }
+      const contents = copyContents(state.contentsOf(object));
+      this.addObject(object, contents, -1);
+      for (const value of contents.values) if (isObject(value)) lost!.push(value);
+    }
+  }
+}
+
+/** A state whose writes are applied. */
+export const COMMITTED: ChangedState = {
+  referencesTo: (object) => referenceCounts.get(object) ?? 1,
+  contentsOf: (object) => object,
+};
+
+/** Completes the change of a call that has been applied, and adds it to the state's size. */
+export function applyChange(size: StateSize, change: SizeChange): void {
+  change.finish(COMMITTED);
+  size.add(change).needsScan ||= change.needsScan;
+  change.gained?.forEach((gain, object) => {
+    if (gain !== 0) referenceCounts.set(object, COMMITTED.referencesTo(object) + gain);
+  });
+}
