@@ -84,7 +84,9 @@ describe("the first line of the status", () => {
 
   it.each(healthRules())("gives a remedy for the alert $name", ({ name }) => {
     expect(line({}, [{ rule: name, subject: "n1", text: "x" }])).toMatch(
-      /^Degraded: x. (Check|Fix|Read|Free|Delete|Run) /,
+      name === "dead-letters"
+        ? /^Healthy: .* x. Run /
+        : /^Degraded: x. (Check|Fix|Read|Free|Delete|Run) /,
     );
   });
 
