@@ -175,3 +175,25 @@ describe.each(releases("lasting-jobs"))(
     });
   },
 );
+
+describe.each(releases("yielded-ids"))(
+  "a queue with reused IDs, written by $release",
+  (recording) => {
+    it.each(["logged", "checkpointed"])(
+      "has its %s jobs, and the last has the ID",
+      async (name) => {
+        await using queue = await createMessageQueue({
+          directory: join(await storedData(recording), name),
+        });
+        const mail = queue.topic("mail");
+        const again = await mail.publish({ value: "again", jobId: "report" });
+        expect(again).toMatchObject({ offset: 2, duplicate: true });
+        expect((await all(mail.read())).map(({ value }) => value)).toEqual([
+          "first",
+          "second",
+          "third",
+        ]);
+      },
+    );
+  },
+);
