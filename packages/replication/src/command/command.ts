@@ -36,6 +36,7 @@ export const FLAGS = {
   limit: { value: "count", help: "entries of each list, Map, Set or object (default: 100)" },
   prefix: { value: "text", help: "only timers whose name starts with this" },
   failed: { help: "only timers whose action threw" },
+  all: { help: "all failed timers" },
   force: { help: "remove it even if most of the remaining voters are down" },
   empty: { help: "let a new cluster with restoreFrom start without a backup" },
   yes: { help: "do not ask for confirmation" },

@@ -57,15 +57,16 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     run: listTimers,
   },
   "timers rerun": {
-    args: "<name>",
-    help: "Make the failed timers of this name pending again.",
-    run: changeTimer("rerun"),
+    args: "[name]",
+    help: "Make the failed timers of this name, or all, pending again.",
+    flags: ["all", "prefix"],
+    run: changeFailedTimers("rerun"),
   },
   "timers discard": {
-    args: "<name>",
-    help: "Delete the failed timers of this name.",
-    flags: ["yes"],
-    run: changeTimer("discard"),
+    args: "[name]",
+    help: "Delete the failed timers of this name, or all.",
+    flags: ["all", "prefix", "yes"],
+    run: changeFailedTimers("discard"),
   },
   "timers cancel": {
     args: "<name>",
@@ -189,6 +190,21 @@ async function listTimers(_: readonly string[], flags: Flags): Promise<void> {
     printError(
       `${report.total - rows.length} more are omitted. Pass --prefix, or a higher --limit.`,
     );
+}
+
+function changeFailedTimers(change: "rerun" | "discard"): Command["run"] {
+  return async (args, flags) => {
+    const { all = false, prefix } = flags;
+    if (args.length > 0 && !all && prefix === undefined) return changeTimer(change)(args, flags);
+    if (args.length > 0 || (!all && prefix === undefined))
+      throw usageError(`timers ${change} takes a name, --prefix or --all`, `timers ${change}`);
+    const selection = prefix ? ` whose name starts with ${JSON.stringify(prefix)}` : "";
+    if (change === "discard")
+      await confirm(flags, (cluster) => `Delete all failed timers${selection} of ${cluster}?`);
+    const { names } = await callCluster(flags, "failedTimers", { change, prefix: prefix ?? "" });
+    const effect = change === "rerun" ? "are pending again" : "were deleted";
+    await printResult(flags, { names }, `the failed timers of ${names} names ${effect}`);
+  };
 }
 
 function changeTimer(change: "rerun" | "discard" | "cancel"): Command["run"] {

@@ -18,7 +18,6 @@ export const REPLICATE_METRICS: MetricTable<
   clockSkewMs: ["gauge", "How far this node's clock is ahead of the other members."],
   timers: ["gauge", "Pending timers."],
   failedTimers: ["gauge", "Timers whose action threw."],
-  droppedTimers: ["gauge", "Failed timers that were dropped at the limit."],
   idempotencyKeys: ["gauge", "Stored idempotency keys."],
   clients: ["gauge", "Clients that this node serves."],
   backups: ["counter", "Scheduled backups that this node has written and verified."],

@@ -161,8 +161,6 @@ export interface ReplicatedMetrics extends MemberMetrics, CallMetrics, BackupMet
   readonly timers: number;
   /** Timers whose action threw, and that have been neither rerun nor discarded. */
   readonly failedTimers: number;
-  /** Failed timers that were dropped at the limit, before those that remain. */
-  readonly droppedTimers: number;
   /** Stored idempotency keys. */
   readonly idempotencyKeys: number;
   /** The clients of `connect` that this node serves. */

@@ -25,8 +25,8 @@ export interface TimerContext<A = any> extends ActionContext {
    * of the same name. If the calling action throws, nothing is scheduled.
    *
    * @param at Milliseconds since 1970, such as `this.now + 60_000`, or a Date.
-   * @throws {ReplicationError} `invalid-option`, `not-storable`; `overloaded` if 1,000,000 timers
-   * are pending.
+   * @throws {ReplicationError} `invalid-option`, `not-storable`; `too-large` if the arguments of this
+   * call's timers exceed 64 MiB; `overloaded` if 1,000,000 timers are pending or failed.
    */
   schedule<Name extends string>(
     name: string,

@@ -230,7 +230,6 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
       clockSkewMs: peers.clockSkewMs,
       timers: this.#replica.timers.size,
       failedTimers: this.#replica.timers.failed.size,
-      droppedTimers: this.#replica.timers.failed.dropped,
       idempotencyKeys: this.#replica.keys.size,
       clients: server?.clients ?? 0,
     };

@@ -29,6 +29,7 @@ export interface Operations {
   transfer: [{ address?: string | undefined }, { leader: string | undefined }];
   timers: [{ prefix: string; failed?: boolean | undefined; limit: number }, TimerReport];
   timer: [{ change: "rerun" | "discard" | "cancel"; name: string }, { wasFound: boolean }];
+  failedTimers: [{ change: "rerun" | "discard"; prefix: string }, { names: number }];
   /** The file follows the response. */
   backup: [Nothing, { bytes: number }];
   /** The file follows the request. */
@@ -107,6 +108,7 @@ const RULES: { [Name in OperationName]: OptionRules<ArgumentsOf<Name>> } = {
     change: required(is.oneOf("rerun", "discard", "cancel")),
     name: required(is.nonEmptyString),
   },
+  failedTimers: { change: required(is.oneOf("rerun", "discard")), prefix: required(is.string) },
   backup: {},
   restore: {},
   startEmpty: {},

@@ -157,6 +157,9 @@ function createHandlers(parts: Parts): Handlers {
     },
     timers: (args) => read(() => reportTimers(replica, args)),
     timer: async ({ change, name }) => ({ wasFound: await node.timers[change](name) }),
+    failedTimers: async ({ change, prefix }) => ({
+      names: await node.timers[`${change}All`]({ prefix }),
+    }),
     async backup(_, { sendFile }) {
       const create = (path: string): Promise<void> =>
         node.backup(path).then(() => verifyBackup(fileSystem, path));

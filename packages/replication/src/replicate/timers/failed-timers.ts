@@ -1,4 +1,6 @@
 import { describeValue } from "@quorate/runtime/options/internal";
+import type { Size } from "../state/state-size.ts";
+import { sizeOfTimer } from "./timer-size.ts";
 import type { ScheduledCall } from "./timers.ts";
 
 /** The record of a timer whose action threw. */
@@ -7,89 +9,122 @@ export interface TimerFailure {
   readonly atMs: number;
   readonly failedAtMs: number;
   readonly error: string;
-  /** Estimated size of the arguments. */
-  readonly bytes: number;
-  /** The number of earlier failures that had been dropped once this one was added. */
-  readonly dropped: number;
 }
 
-/** A timer whose action threw at `atMs`. `bytes` is the estimated size of its arguments. */
+/** A timer whose action threw at `atMs`. */
 export interface Failure {
   readonly timer: ScheduledCall;
-  readonly bytes: number;
   readonly atMs: number;
   readonly error: string;
 }
 
 type FailedCall = Pick<ScheduledCall, "action" | "args"> & { readonly failure: TimerFailure };
 
-/** Beyond either limit, the oldest failures are dropped and counted. */
-const MAX_FAILED_TIMERS = 10_000;
-const MAX_FAILED_BYTES = 64 * 1024 * 1024;
+/** The failures of one name, latest first. Links never change, so an undo needs no copy. */
+interface Link {
+  readonly call: FailedCall;
+  readonly order: number;
+  /** The number and the size of this failure and the earlier ones. */
+  readonly count: number;
+  readonly size: Size;
+  readonly earlier: Link | undefined;
+}
+
+/** The memory of a failure beyond that of a pending timer, without its error. */
+const FAILURE_BYTES = 150;
 const MAX_ERROR_CHARACTERS = 1_000;
 const MAX_EXPLAINED_NAMES = 100;
 
-/** The timers whose action threw, oldest first. Several may have the same name. */
+/** The timers whose action threw. Several may have the same name. */
 export class FailedTimers {
-  #calls: FailedCall[];
-  #bytes: number;
+  readonly #byName = new Map<string, Link>();
+  readonly #used: Size;
+  #size = 0;
+  #added = 0;
+  /** During `tentatively`, the earlier value of each name that has changed. */
+  #before: Map<string, Link | undefined> | undefined;
 
-  constructor(stored: readonly ScheduledCall[]) {
-    this.#calls = stored.filter((timer): timer is ScheduledCall & FailedCall => !!timer.failure);
-    this.#bytes = bytesOf(this.#calls);
+  /** @param used Includes the size of these timers from now on. */
+  constructor(stored: readonly ScheduledCall[], used: Size) {
+    this.#used = used;
+    for (const { action, args, failure } of stored) if (failure) this.#add({ action, args, failure });
   }
 
   get size(): number {
-    return this.#calls.length;
+    return this.#size;
   }
 
-  get dropped(): number {
-    return this.#calls.at(-1)?.failure.dropped ?? 0;
-  }
-
-  /** Returns their stored form: timers that are never due. */
+  /** Returns their stored form, oldest first: timers that are never due. */
   stored(): ScheduledCall[] {
-    return this.#calls.map((call, at) => ({ ...call, name: `\0failed/${at}`, atMs: Infinity }));
+    return [...this.#byName.values().flatMap(linksFrom)]
+      .sort((a, b) => a.order - b.order)
+      .map(({ call }, at) => ({ ...call, name: `\0failed/${at}`, atMs: Infinity }));
   }
 
+  /** Returns the failed timers of this name, oldest first. */
   named(name: string): FailedCall[] {
-    return this.#calls.filter(({ failure }) => failure.name === name);
+    return Array.from(linksFrom(this.#byName.get(name)), ({ call }) => call).reverse();
   }
 
-  add({ timer: { name, atMs, action, args }, bytes, atMs: failedAtMs, error }: Failure): void {
-    let { dropped } = this;
-    this.#bytes += bytes;
-    while (this.size >= MAX_FAILED_TIMERS || (this.size > 0 && this.#bytes > MAX_FAILED_BYTES)) {
-      this.#bytes -= this.#calls.shift()!.failure.bytes;
-      dropped++;
-    }
-    const failure = { name, atMs, failedAtMs, error, bytes, dropped };
-    this.#calls.push({ action, args, failure });
+  /** The name must have a failed timer. */
+  sizeOf(name: string): Size {
+    return this.#byName.get(name)!.size;
+  }
+
+  add({ timer: { name, atMs, action, args }, atMs: failedAtMs, error }: Failure): void {
+    this.#add({ action, args, failure: { name, atMs, failedAtMs, error } });
   }
 
   discard(name: string): void {
-    this.#calls = this.#calls.filter(({ failure }) => failure.name !== name);
-    this.#bytes = bytesOf(this.#calls);
+    this.#set(name, undefined);
+  }
+
+  /** Calls `use`, and undoes its changes. */
+  tentatively<Result>(use: () => Result): Result {
+    const before = (this.#before = new Map<string, Link | undefined>());
+    try {
+      return use();
+    } finally {
+      this.#before = undefined;
+      for (const [name, link] of before) this.#set(name, link);
+    }
   }
 
   explain(): string[] {
-    const { size, dropped } = this;
+    const { size } = this;
     if (size === 0) return [];
-    const { action, failure } = this.#calls.at(-1)!;
-    const names = this.#calls
-      .slice(-MAX_EXPLAINED_NAMES)
-      .map((call) => describeValue(call.failure.name));
-    const loss = dropped > 0 ? `, and ${dropped} older ones were dropped at the limit` : "";
+    const shown = [...this.#byName.values().take(MAX_EXPLAINED_NAMES)].map(({ call }) => call);
+    const { action, failure } = shown.at(-1)!;
+    const names = shown.map((call) => describeValue(call.failure.name)).join(", ");
     return [
-      `${size} ${size === 1 ? "timer has" : "timers have"} failed${loss}. The last error, in the action ` +
+      `${size} ${size === 1 ? "timer has" : "timers have"} failed. An error, in the action ` +
         `${describeValue(action)}, was: ${failure.error}. Use timers.rerun() or timers.discard(), or those commands of quorate-replicate, for ` +
-        `${names.join(", ")}${size > names.length ? " and the others in timers.list()" : ""}`,
+        `${names}${this.#byName.size > shown.length ? " and the others in timers.list()" : ""}`,
     ];
+  }
+
+  #add(call: FailedCall): void {
+    const earlier = this.#byName.get(call.failure.name);
+    const count = (earlier?.count ?? 0) + 1;
+    const size = sizeOfTimer(call.failure.name, call.args);
+    size.bytes += FAILURE_BYTES + call.failure.error.length;
+    if (earlier) size.add(earlier.size);
+    this.#set(call.failure.name, { call, order: this.#added++, count, size, earlier });
+  }
+
+  #set(name: string, link: Link | undefined): void {
+    const old = this.#byName.get(name);
+    if (this.#before?.has(name) === false) this.#before.set(name, old);
+    this.#size += (link?.count ?? 0) - (old?.count ?? 0);
+    if (old) this.#used.add(old.size, -1);
+    if (link) this.#used.add(link.size);
+    if (link) this.#byName.set(name, link);
+    else this.#byName.delete(name);
   }
 }
 
-function bytesOf(calls: readonly FailedCall[]): number {
-  return calls.reduce((sum, { failure }) => sum + failure.bytes, 0);
+function* linksFrom(latest: Link | undefined): Generator<Link> {
+  for (let link = latest; link; link = link.earlier) yield link;
 }
 
 /** Never throws, whatever an action has thrown. */

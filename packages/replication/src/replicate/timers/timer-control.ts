@@ -1,6 +1,6 @@
 /** Access to timers from outside an action: by an operator, for a new state and in a migration. */
-import { is, type OptionRules } from "@quorate/runtime/options/internal";
-import { validate } from "../../replication-error.ts";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options/internal";
+import { ReplicationError, validate } from "../../replication-error.ts";
 import type { TimerFilter, TimerInfo, TimerSetup } from "../definition/contexts.ts";
 import type { Program } from "../definition/definition.ts";
 import { requireSynchronous, runQuery } from "../state/run-action.ts";
@@ -20,11 +20,20 @@ export interface TimerControl {
   cancel(name: string): Promise<boolean>;
   /** Deletes the failed timers of this name, and returns whether there were any. */
   discard(name: string): Promise<boolean>;
+  /**
+   * Reruns the timers that have failed so far, and returns the number of their names. After
+   * `outcome-unknown`, some may be pending again; call it once more for the others.
+   */
+  rerunAll(filter?: Pick<TimerFilter, "prefix">): Promise<number>;
+  /** Same as `rerunAll`, but deletes them. */
+  discardAll(filter?: Pick<TimerFilter, "prefix">): Promise<number>;
 }
 
 type Command = (changes: TimerChanges, name: string) => boolean;
 
 const FILTER_RULES: OptionRules<TimerFilter> = { prefix: is.string, failed: is.boolean };
+/** The calls that `rerunAll` and `discardAll` have in flight. */
+const NAMES_AT_ONCE = 1_000;
 /** Stored in the log, in place of the name of an action. */
 const RERUN = "quorate:rerunTimer";
 const CANCEL = "quorate:cancelTimer";
@@ -46,11 +55,31 @@ export function createTimerControl(
       validate.argument("the name of a timer", name, is.nonEmptyString);
       return (await call(command, [name])) as boolean;
     };
+  const bulkSender =
+    (method: string, command: string) =>
+    async (filter?: Pick<TimerFilter, "prefix">): Promise<number> => {
+      const { prefix } = validate.options(`timers.${method}`, filter, { prefix: is.string });
+      const failed = selectTimers(await read(), { prefix, failed: true });
+      const names = [...new Set(failed.map(({ failure }) => failure!.name))];
+      let count = 0;
+      try {
+        for (let at = 0; at < names.length; at += NAMES_AT_ONCE) {
+          const found = await Promise.all(names.slice(at, at + NAMES_AT_ONCE).map(sender(command)));
+          count += found.filter(Boolean).length;
+        }
+      } catch (cause) {
+        const message = `timers.${method}() may have changed only some timers: ${messageOf(cause)}`;
+        throw new ReplicationError("outcome-unknown", message, { cause });
+      }
+      return count;
+    };
   return {
     list: async (filter) => listTimers(await read(), filter),
     rerun: sender(RERUN),
     cancel: sender(CANCEL),
     discard: sender(DISCARD),
+    rerunAll: bulkSender("rerunAll", RERUN),
+    discardAll: bulkSender("discardAll", DISCARD),
   };
 }
 
@@ -87,7 +116,7 @@ export function setUpTimers(
   const setUp = program.setUpTimers;
   if (!setUp) return stored;
   const timers = new Timers(program, stored);
-  const changes = new TimerChanges(timers, program);
+  const changes = new TimerChanges(timers, program, true);
   const setup: TimerSetup = {
     now,
     list: (filter) => listTimers(stored, filter),

@@ -26,7 +26,10 @@ export type TimerWrite =
   | { readonly kind: "cancel" | "fire" | "discard"; readonly name: string }
   | ({ readonly kind: "fail" } & Failure);
 
+/** Counts the failed timers too, so that a failure always has room. */
 const MAX_TIMERS = 1_000_000;
+/** For the arguments of all timers that one call schedules. */
+const MAX_ARGUMENT_BYTES = 64 * 1024 * 1024;
 /** Replaced and cancelled timers that the heaps may hold, beyond one for each pending timer. */
 const HEAP_SLACK = 1_000;
 const TIME = is.number({ min: -8.64e15, max: 8.64e15 });
@@ -42,8 +45,8 @@ const isBefore = (a: Queued, b: Queued): boolean =>
 
 /** The pending and the failed timers of a replica. */
 export class Timers {
-  failed: FailedTimers;
-  /** The size of the pending timers. */
+  readonly failed: FailedTimers;
+  /** The size of the pending and the failed timers. */
   readonly used: Size = new Size();
   readonly #actions: Program["actions"];
   readonly #byName = new Map<string, Queued>();
@@ -56,12 +59,10 @@ export class Timers {
   #scheduled = 0;
   /** During `tentatively`, the earlier value of each name that has changed. */
   #before: Map<string, Queued | undefined> | undefined;
-  /** During `tentatively`, the failed timers before it. */
-  #failedBefore: FailedTimers | undefined;
 
   constructor({ actions }: Pick<Program, "actions">, timers: readonly ScheduledCall[] = []) {
     this.#actions = actions;
-    this.failed = new FailedTimers(timers);
+    this.failed = new FailedTimers(timers, this.used);
     for (const timer of timers) if (!timer.failure) this.apply({ kind: "schedule", timer });
   }
 
@@ -98,30 +99,22 @@ export class Timers {
   apply(write: TimerWrite): void {
     if (write.kind === "schedule")
       this.#set(write.timer.name, { timer: write.timer, order: this.#scheduled++ });
-    else if (write.kind === "fail") this.#failedToChange().add(write);
-    else if (write.kind === "discard") this.#failedToChange().discard(write.name);
+    else if (write.kind === "fail") this.failed.add(write);
+    else if (write.kind === "discard") this.failed.discard(write.name);
     else this.#set(write.name, undefined);
   }
 
   /** Calls `use`, and undoes the writes that it applies. */
   tentatively<Result>(use: () => Result): Result {
     const before = new Map<string, Queued | undefined>();
-    const { failed } = this;
     this.#before = before;
-    this.#failedBefore = failed;
     try {
-      return use();
+      return this.failed.tentatively(use);
     } finally {
-      this.#before = this.#failedBefore = undefined;
-      this.failed = failed;
+      this.#before = undefined;
       // The heap may still hold the original, which must not become valid a second time.
       for (const [name, queued] of before) this.#set(name, queued && { ...queued });
     }
-  }
-
-  #failedToChange(): FailedTimers {
-    if (this.failed === this.#failedBefore) this.failed = new FailedTimers(this.failed.stored());
-    return this.failed;
   }
 
   #set(name: string, queued: Queued | undefined): void {
@@ -184,29 +177,43 @@ export class TimerChanges {
   /** The last change of each name. */
   readonly #changes = new Map<string, TimerWrite>();
   readonly #discarded = new Set<string>();
-  /** The net change in the number of pending timers. */
+  /** The net change in the number of pending and failed timers. */
   #growth = 0;
+  /** The estimated size of the arguments that `schedule` may still take. */
+  #freeBytes: number;
 
-  constructor(timers: Timers, { actions }: Program) {
+  /** @param isUnlimited For changes that travel in a transfer, and not in a round. */
+  constructor(timers: Timers, { actions }: Program, isUnlimited = false) {
     this.#timers = timers;
     this.#actions = actions;
+    this.#freeBytes = isUnlimited ? Infinity : MAX_ARGUMENT_BYTES;
   }
 
   schedule(name: string, at: number | Date, action: string, given: readonly unknown[]): void {
     validate.argument("the name of a timer", name, is.nonEmptyString);
     const atMs = types.isDate(at) ? at.getTime() : at;
     validate.argument(`the time of the timer ${describeValue(name)}`, atMs, TIME);
-    requireThat(
-      this.#actions.has(action),
-      `cannot schedule the unknown action ${describeValue(action)}`,
-    );
-    const isNew = !this.#isPending(name);
-    if (isNew && this.#timers.size + this.#growth >= MAX_TIMERS) {
-      throw new ReplicationError("overloaded", `${MAX_TIMERS} timers are already pending`);
+    const { size, failed } = this.#timers;
+    if (!this.#isPending(name) && size + failed.size + this.#growth >= MAX_TIMERS) {
+      throw new ReplicationError("overloaded", `${MAX_TIMERS} timers are already pending or failed`);
     }
-    const args = new ValueCopier().copy(given, `the arguments of the timer ${describeValue(name)}`);
-    this.#changes.set(name, { kind: "schedule", timer: { name, atMs, action, args } });
-    if (isNew) this.#growth++;
+    const copier = new ValueCopier();
+    const args = copier.copy(given, `the arguments of the timer ${describeValue(name)}`);
+    if (copier.bytes > this.#freeBytes) {
+      const message = `the arguments of this call's timers exceed ${MAX_ARGUMENT_BYTES} bytes; pass keys of the state instead`;
+      throw new ReplicationError("too-large", message);
+    }
+    this.#add({ name, atMs, action, args });
+    this.#freeBytes -= copier.bytes;
+  }
+
+  #add(timer: ScheduledCall): void {
+    requireThat(
+      this.#actions.has(timer.action),
+      `cannot schedule the unknown action ${describeValue(timer.action)}`,
+    );
+    if (!this.#isPending(timer.name)) this.#growth++;
+    this.#changes.set(timer.name, { kind: "schedule", timer });
   }
 
   cancel(name: string): boolean {
@@ -220,8 +227,10 @@ export class TimerChanges {
 
   /** Deletes the failed timers of this name, and returns whether there were any. */
   discard(name: string): boolean {
-    if (this.#discarded.has(name) || this.#timers.failed.named(name).length === 0) return false;
+    const { length } = this.#timers.failed.named(name);
+    if (this.#discarded.has(name) || length === 0) return false;
     this.#discarded.add(name);
+    this.#growth -= length;
     return true;
   }
 
@@ -232,18 +241,19 @@ export class TimerChanges {
       let free: string;
       do free = ++count === 1 ? name : `${name}#${count}`;
       while (this.#timers.get(free));
-      this.schedule(free, failure.atMs, action, args);
+      this.#add({ name: free, atMs: failure.atMs, action, args });
     }
     return this.discard(name);
   }
 
-  /** Adds the net size of the timers that are scheduled and cancelled to `growth`. */
+  /** Adds the net size of the timers that are scheduled, cancelled and discarded to `growth`. */
   addSizeTo(growth: Size): void {
     for (const [name, write] of this.#changes) {
       const old = this.#timers.get(name);
       if (old) growth.add(sizeOfTimer(name, old.args), -1);
       if (write.kind === "schedule") growth.add(sizeOfTimer(name, write.timer.args));
     }
+    for (const name of this.#discarded) growth.add(this.#timers.failed.sizeOf(name), -1);
   }
 
   /** Applies the changes, and returns them. */
