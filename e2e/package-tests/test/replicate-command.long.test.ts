@@ -212,11 +212,14 @@ test("timers are listed, rerun, discarded and cancelled", async () => {
     "discard one",
     "discard one --yes",
     "discard one --yes",
-    "rerun two",
+    "rerun",
+    "rerun two --all",
+    "discard --prefix none --yes",
+    "rerun --all",
     "cancel later --yes",
   ])
     codes.push((await on(node, "timers", ...line.split(" "))).code);
-  expect(codes).toEqual([2, 0, 1, 0, 0]);
+  expect(codes).toEqual([2, 0, 1, 2, 2, 0, 0, 0]);
   await expect
     .poll(() => on(node, "get", "isOpen"), EVENTUALLY)
     .toMatchObject({ stdout: "true\n" });
@@ -296,7 +299,7 @@ test("a wrong command line exits with 2, and a cluster that is down with 3", asy
   expect(await run(...nodes, "members", "promote", "a:1")).toMatchObject({ code: 3 });
   expect(await run("timers", "--help")).toMatchObject({
     code: 0,
-    stdout: expect.stringContaining("rerun <name>"),
+    stdout: expect.stringContaining("rerun [name]"),
   });
 });
 
@@ -357,7 +360,7 @@ describe("with TLS", () => {
       const authority = await createAuthority();
       const nodes = await startThree({ tls: await authority.issueFor("member", "127.0.0.1") });
       const leader = nodes.find((node) => node.status().isLeader);
-      const host = kind === "no role" ? "localhost" : "127.0.0.1";
+      const host = "127.0.0.1"; // That of the members too.
       const tls = await (kind === "no role"
         ? authority.issue(host)
         : authority.issueFor("client", host));

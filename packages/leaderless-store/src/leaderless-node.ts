@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import { CleanupStack, emitFailure, Listeners } from "@quorate/runtime/internal";
+import { CleanupStack, emitNodeFailure, Listeners } from "@quorate/runtime/internal";
 import {
   type Clock,
   type FileSystem,
@@ -164,7 +164,7 @@ export async function startReplica(
           ? `${stopped} using ${options.directory}, because ${error.message}`
           : `${stopped}, because it cannot write to ${options.directory}: ${error.message}; free space or replace the disk, then restart it`;
       const fields = { node: dependencies.transport.nodeId, err: error };
-      if (!options.onFailure) emitFailure("QUORATE_NODE_FAILED", stopReason, fields);
+      if (!options.onFailure) emitNodeFailure(stopReason, fields);
       return options.onFailure?.(error);
     },
   };

@@ -31,6 +31,29 @@ describe("a leader with a lease", () => {
     await cluster.stop();
   });
 
+  it.each([
+    ["none", { readLeases: false }, 0],
+    ["a shorter one", { electionTimeoutMs: 100 }, 45],
+  ])("relies only on the lease that followers state: %s", async (_, others, afterMs) => {
+    const optionsOf = (name: string) => ({ readLeases: true, ...(name !== "n1" && others) });
+    const cluster = await new VirtualRaftCluster(3, () => new Ledger(), optionsOf).start();
+    await cluster.pass(2_000);
+    const { log } = cluster.members.find(({ name }) => name === "n1")!;
+    const elected = cluster.members.find((each) => each.log.status().role === "leader")!;
+    if (elected.name !== "n1") void elected.log.transferLeadership("n1");
+    await cluster.pass(500);
+    const read = () => log.read(() => "served", { timeoutMs: 50 }).catch((error: unknown) => error);
+    const first = read();
+    await cluster.pass(10);
+    expect([await first, log.status().role]).toMatchObject([{ value: "served" }, "leader"]);
+    cluster.isolate("n1");
+    await cluster.pass(afterMs);
+    const second = read();
+    await cluster.pass(60);
+    expect(await second).toMatchObject({ code: "unavailable" });
+    await cluster.stop();
+  });
+
   it("loses the lease when it starts a leadership transfer", async () => {
     const { cluster, leader, read } = await confirmed();
     cluster.isolate(leader.name);

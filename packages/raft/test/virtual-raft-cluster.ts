@@ -9,7 +9,7 @@ export class VirtualRaftCluster<S extends StateMachine> extends VirtualCluster<S
   constructor(
     size: number,
     createMachine: () => S,
-    options: Partial<RaftOptions> = {},
+    options: Partial<RaftOptions> | ((name: string) => Partial<RaftOptions>) = {},
     delayMs = 0,
   ) {
     super(
@@ -18,7 +18,13 @@ export class VirtualRaftCluster<S extends StateMachine> extends VirtualCluster<S
       ({ name, voters, machine, transport, disk, clock, random }) => {
         const directory = `/${name}`;
         return createRaftNode(
-          { voters, directory, electionTimeoutMs: 200, heartbeatMs: 20, ...options },
+          {
+            voters,
+            directory,
+            electionTimeoutMs: 200,
+            heartbeatMs: 20,
+            ...(typeof options === "function" ? options(name) : options),
+          },
           {
             transport,
             machine,

@@ -1,3 +1,5 @@
+import { printable } from "./printable.ts";
+
 /** The fields of a log line. */
 export interface LogFields {
   /** The kind of event, such as `QUORATE_CLOCK_SKEW`. Codes are stable; messages are not. */
@@ -21,7 +23,7 @@ export const LOGGER: unique symbol = Symbol.for("quorate.logger");
 
 /** The globals used for warnings. Browsers have no `process`. */
 interface Host {
-  readonly process?: { emitWarning?(message: string, options: object): void };
+  readonly process?: { exitCode?: unknown; emitWarning?(message: string, options: object): void };
   readonly console: { warn(message: string): void };
   readonly [LOGGER]?: Logger;
 }
@@ -42,6 +44,16 @@ export function emitFailure(code: string, message: string, details?: Details): v
 }
 
 /**
+ * Reports a node that has failed without a listener. Its process may have nothing left to do, and a
+ * supervisor restarts only one that ends with an error.
+ */
+export function emitNodeFailure(message: string, details: Details): void {
+  const { process } = globalThis as unknown as Host;
+  if (process) process.exitCode ||= 1;
+  emitFailure("QUORATE_NODE_FAILED", message, details);
+}
+
+/**
  * Passes an event to the logger. Returns false if there is none, it threw or it caused the event.
  * The caller must then report the event itself.
  */
@@ -55,7 +67,7 @@ export function tryToLog(
   if (!logger || isLogging) return false;
   isLogging = true;
   try {
-    const logged: unknown = logger[level]({ ...details, code }, message);
+    const logged: unknown = logger[level]({ ...details, code }, printable(message));
     // The promise may be of another realm or library.
     if (logged) Promise.resolve(logged).catch(() => warnProcess(code, message));
     return true;
@@ -73,6 +85,8 @@ export function hasLogger(): boolean {
 
 function warnProcess(code: string, message: string): void {
   const { process, console } = globalThis as unknown as Host;
-  if (process?.emitWarning) process.emitWarning(message, { type: "QuorateWarning", code });
-  else console.warn(message);
+  // A message may quote users' text, which must not forge a line or control the terminal.
+  const text = printable(message);
+  if (process?.emitWarning) process.emitWarning(text, { type: "QuorateWarning", code });
+  else console.warn(text);
 }

@@ -44,7 +44,7 @@ describe("the expiry of a certificate", () => {
     vi.advanceTimersByTime(30 * DAY_MS);
     expect(warnings).toHaveLength(30);
     expect(warnings[0]).toMatch(/^QUORATE_CERTIFICATE_EXPIRY .*CN=alice expires on .*reloadTls/);
-    expect(node.explain()).toEqual([]);
+    expect(node.explain()).toEqual([expect.stringContaining("CN=alice expires on")]);
     vi.advanceTimersByTime(1);
     expect(warnings[30]).toContain("expired on");
     await node.stop();
@@ -61,7 +61,7 @@ describe("the expiry of a certificate", () => {
     vi.advanceTimersByTime(22 * HOUR_MS - 1);
     expect(warnings).toEqual([]);
     vi.advanceTimersByTime(1);
-    expect([warnings.length, node.explain()]).toEqual([1, []]);
+    expect([warnings.length, node.explain().length]).toEqual([1, 1]);
   });
 
   it.each<[string, () => Promise<TlsOptions>, number, number]>([

@@ -9,7 +9,7 @@ import type {
   MemberOptions,
 } from "@quorate/replication/member";
 import { MEMBER_DEPENDENCY_RULES, MEMBER_OPTION_RULES } from "@quorate/replication/member/internal";
-import { CleanupStack, createFile, emitFailure } from "@quorate/runtime/internal";
+import { CleanupStack, createFile, emitNodeFailure } from "@quorate/runtime/internal";
 import { type FileSystem, systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
 import { describeMetrics } from "@quorate/runtime/metrics/internal";
 import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options/internal";
@@ -165,7 +165,7 @@ function startStorage(
   starting.catch((error: unknown) => {
     if (isStopping) return;
     failure = `${member.address} cannot store blocks: ${messageOf(error)}`;
-    emitFailure("QUORATE_NODE_FAILED", failure, { node: member.address, err: error });
+    emitNodeFailure(failure, { node: member.address, err: error });
   });
   return {
     ready: () => starting,

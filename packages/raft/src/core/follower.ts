@@ -136,7 +136,9 @@ export class Follower implements Role {
     this.#commitAcknowledged(from, commitIndex);
     // A reply to a read round also grants a lease, unless the round is 0.
     if (this.#server.wouldForgetLease) readRound = 0;
-    this.#server.outbox.send(from, { type: "heartbeat-reply", term, readRound });
+    const { outbox, leasedMs } = this.#server;
+    const lease = leasedMs > 0 && { leaseMs: leasedMs };
+    outbox.send(from, { type: "heartbeat-reply", term, readRound, ...lease });
   }
 
   /**

@@ -210,6 +210,7 @@ export class Leader implements Role {
       case "append-rejected":
         return this.#rejected(from, progress, message);
       case "heartbeat-reply":
+        if (message.readRound >= progress.readRound) progress.leaseMs = message.leaseMs ?? 0;
         progress.readRound = Math.max(progress.readRound, message.readRound);
         return;
       case "quiesced":
@@ -304,7 +305,22 @@ export class Leader implements Role {
 
   #confirmReads(): void {
     const confirmed = this.reads.takeConfirmed(() => this.#confirmedRound(this.#server.voters));
-    this.#delivery.confirmReads(confirmed);
+    const hasLease = confirmed.length > 0 && this.#server.options.readLeases;
+    const leaseMs = hasLease ? this.#grantedLeaseMs() : 0;
+    this.#delivery.confirmReads(
+      leaseMs ? confirmed.map((read) => ({ ...read, leaseMs })) : confirmed,
+    );
+  }
+
+  /** Returns the lease that a quorum has granted in the last confirmed round or a later one. */
+  #grantedLeaseMs(): number {
+    const { id, voters, options } = this.#server;
+    const round = this.#confirmedRound(voters);
+    return voters.reachedByQuorum((voter) => {
+      if (voter === id) return options.electionTimeoutMs;
+      const { readRound, leaseMs } = this.followerSet.progressOf(voter)!;
+      return readRound >= round ? Math.min(leaseMs, options.electionTimeoutMs) : 0;
+    });
   }
 
   #sendAppend(to: string, previous: LogPosition, entries: Entries): void {

@@ -79,6 +79,8 @@ export interface HeartbeatReply {
   readonly type: "heartbeat-reply";
   readonly term: number;
   readonly readRound: number;
+  /** The time from the heartbeat's arrival for which the sender votes for no other node. */
+  readonly leaseMs?: number;
 }
 
 /**

@@ -32,7 +32,7 @@ export const FLAGS = {
   json: { help: "print one line of JSON" },
   version: { help: "print the version" },
   help: { help: "print this text" },
-  backup: { value: "file", help: "read this backup instead of a cluster" },
+  backup: { value: "file", help: "read this backup, or the newest in a directory" },
   limit: { value: "count", help: "entries of each list, Map, Set or object (default: 100)" },
   prefix: { value: "text", help: "only timers whose name starts with this" },
   failed: { help: "only timers whose action threw" },

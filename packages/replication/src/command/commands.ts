@@ -1,4 +1,6 @@
 /** The commands of `quorate-replicate`. */
+import { readdir, stat } from "node:fs/promises";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { systemFileSystem, systemRandom } from "@quorate/runtime";
 import {
@@ -16,6 +18,7 @@ import {
 } from "@quorate/runtime/internal";
 import { canonicalAddress } from "../identity/member-address.ts";
 import { readBackup } from "../replicate/backups/backup-file.ts";
+import { newestBackup } from "../replicate/backups/location.ts";
 import { SnapshotFile } from "../driver/snapshot/snapshot-file.ts";
 import { preview, valueAt } from "../replicate/operator/preview.ts";
 import {
@@ -138,10 +141,14 @@ async function get([text = ""]: readonly string[], flags: Flags): Promise<void> 
 }
 
 async function getFromBackup(
-  file: string,
+  location: string,
   path: readonly string[],
   limit: number,
 ): Promise<StateReport & { createdAtMs: number | undefined }> {
+  const isDirectory = (await stat(location)).isDirectory();
+  const name = isDirectory ? newestBackup(await readdir(location)) : "";
+  if (name === undefined) throw new OperatorError("not-found", `${location} has no backup`);
+  const file = join(location, name);
   const { state, index, version, createdAtMs } = await readBackup(systemFileSystem, file);
   const found = valueAt(state, path);
   if ("missing" in found) throw new OperatorError("not-found", found.missing);

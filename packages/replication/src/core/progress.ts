@@ -87,6 +87,8 @@ export class Progress {
   commitTold = 0;
   /** The last read round to which the follower has replied. */
   readRound = 0;
+  /** The lease that it granted with that reply. */
+  leaseMs = 0;
   /** In the state `snapshot`, the last index covered by the snapshot being sent. */
   snapshotIndex = 0;
   /** Whether the next probe has to wait, for a reply or for a heartbeat. */

@@ -43,6 +43,8 @@ export interface EntriesToRead {
 export interface ConfirmedRead {
   readonly id: number;
   readonly index: number;
+  /** The time from the read's arrival for which a quorum votes for no other leader. */
+  readonly leaseMs?: number;
 }
 
 /** The result of a change that a leader accepted. */

@@ -116,9 +116,7 @@ export class DrivenLog<
     this.#channels = channelsOf(algorithm.name);
     this.#machine = new SessionedStateMachine(dependencies.machine, options.sessions);
     this.#logClock = new LogClock(dependencies.clock);
-    this.#lease = algorithm.hasLeases
-      ? new ReadLease(dependencies.clock, options.electionTimeoutMs)
-      : undefined;
+    this.#lease = algorithm.hasLeases ? new ReadLease(dependencies.clock) : undefined;
     // `fork` with a fixed label would repeat the same IDs when a wiped node restarts in this process.
     const { random, transport } = dependencies;
     this.#idRandom = random.fork(`ids/${transport.nodeId}/${random.next()}`);

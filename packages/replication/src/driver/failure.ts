@@ -1,4 +1,4 @@
-import { emitFailure } from "@quorate/runtime/internal";
+import { emitNodeFailure } from "@quorate/runtime/internal";
 import type { QuorateError } from "@quorate/runtime/errors";
 import {
   describeThrown,
@@ -26,8 +26,7 @@ export function failureOf(
 
 /** Reports a node that failed while it had no `onFailure` listener. */
 export function warnOfFailure(nodeId: string, error: QuorateError): void {
-  emitFailure(
-    "QUORATE_NODE_FAILED",
+  emitNodeFailure(
     `node ${nodeId} has stopped (${error.code}) and has no onFailure listener: ${error.message}`,
     { node: nodeId, err: error },
   );

@@ -15,8 +15,8 @@ export class Roles {
   }
 
   /**
-   * A certificate that states no role is a member's if it is valid for the address of a known
-   * member, and otherwise a client's. Without TLS, every peer can claim to be a member.
+   * A certificate that states no role is a client's, unless this node's own states none either and
+   * it is valid for the address of a known member. Without TLS, every peer can claim to be a member.
    */
   of(peer: string): CertifiedRole {
     const { transport, contacts } = this.#link;
@@ -26,7 +26,8 @@ export class Roles {
     if (certificate === undefined) return "member";
     if (certificate === "disconnected") return "client";
     const isValidFor = (address: string): boolean => namesNode(certificate, address);
-    return roleIn(certificate) ?? (this.#knownMembers().some(isValidFor) ? "member" : "client");
+    const isInferred = (): boolean => !this.#hasOwnRole && this.#knownMembers().some(isValidFor);
+    return roleIn(certificate) ?? (isInferred() ? "member" : "client");
   }
 
   /**
@@ -34,9 +35,13 @@ export class Roles {
    * certificate states no role, such a survivor cannot be told from a client, and is believed.
    */
   mayBeSurvivor(peer: string): boolean {
+    return !this.#hasOwnRole || this.of(peer) === "member";
+  }
+
+  get #hasOwnRole(): boolean {
     const { transport } = this.#link;
     const own = transport.certificateOf?.(transport.nodeId);
-    return typeof own !== "object" || !roleIn(own) || this.of(peer) === "member";
+    return typeof own === "object" && roleIn(own) !== undefined;
   }
 
   /** Returns the transport with handlers that serve only members. Other messages are dropped. */

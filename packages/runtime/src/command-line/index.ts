@@ -7,7 +7,6 @@ export { importModule } from "./import-module.ts";
 export {
   colored,
   type JsonFlag,
-  printable,
   printError,
   printLine,
   printLines,
@@ -22,3 +21,4 @@ export {
   runProgram,
 } from "./run-command.ts";
 export { describeCommit, versionOf } from "./version.ts";
+export { printable } from "../printable.ts";

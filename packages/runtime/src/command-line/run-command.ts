@@ -1,6 +1,7 @@
 /** How every command ends: its exit code, its error message, and a closed or full output. */
 import { messageOf } from "../options/describe-value.ts";
-import { colored, printable } from "./output.ts";
+import { printable } from "../printable.ts";
+import { colored } from "./output.ts";
 import { addVersionOption, type VersionedProgram } from "./version.ts";
 
 /** Exit code for an invalid command line, and for a failure without a more specific code. */

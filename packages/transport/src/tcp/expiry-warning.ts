@@ -22,15 +22,26 @@ export function watchExpiry(node: string, certificates: readonly X509Certificate
     ]);
     timer = systemClock.setTimer(Math.min(DAY_MS, ...delaysMs.filter((ms) => ms > 0)), check);
     timer.setKeepsAlive?.(false);
-    for (const due of certificates.filter((each) => noticeMs(each) <= nowMs)) {
-      const message =
-        `${node}: the TLS certificate for ${subjectOf(due)} ${expiryMs(due) > nowMs ? "expires" : "expired"} ` +
-        `on ${new Date(due.validTo).toISOString()}; renew it, then call reloadTls or restart`;
+    for (const message of describeExpiry(node, certificates, nowMs))
       emitWarning("QUORATE_CERTIFICATE_EXPIRY", message, { node });
-    }
   };
   check();
   return () => timer.cancel();
+}
+
+/** Describes the certificates that expire soon or have expired. */
+export function describeExpiry(
+  node: string,
+  certificates: readonly X509Certificate[],
+  nowMs: number,
+): string[] {
+  return certificates
+    .filter((each) => noticeMs(each) <= nowMs)
+    .map(
+      (due) =>
+        `${node}: the TLS certificate for ${subjectOf(due)} ${expiryMs(due) > nowMs ? "expires" : "expired"} ` +
+        `on ${new Date(due.validTo).toISOString()}; renew it, then call reloadTls or restart`,
+    );
 }
 
 /** The time of the first warning. */

@@ -16,7 +16,7 @@ import { type NetworkAddress, type TcpAddress, toTcpAddress } from "./address.ts
 import { nameProblem } from "./certificate.ts";
 import { Credentials, TLS_RULE, type TlsOptions } from "./credentials.ts";
 import { describePossibleLoss, flushPeer } from "./flush.ts";
-import { watchExpiry } from "./expiry-warning.ts";
+import { describeExpiry, watchExpiry } from "./expiry-warning.ts";
 import { Identity } from "./handshake.ts";
 import { type IdentifyOptions, IdentifyQueries } from "./identify.ts";
 import type { Incoming } from "./incoming.ts";
@@ -97,7 +97,7 @@ export interface TcpTransport extends Transport {
   /**
    * Returns one sentence for each unreachable peer, with the reason. Also reports if this node's
    * certificate, or one presented to it in the last minute, is expired or not yet valid, and if its
-   * certificate does not name it, or was reloaded with the wrong CA or key usage. After `stop`,
+   * certificate expires soon, does not name it, or was reloaded with the wrong CA or key usage. After `stop`,
    * names the peers that may have missed messages, and the work that `drainTimeoutMs` cut.
    * Empty if there is no problem.
    */
@@ -301,7 +301,9 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     const { drain } = this.context;
     const own = credentials && this.#certificateProblem(credentials);
     return [
-      ...(own === undefined ? [] : [`${this.nodeId} needs a valid certificate: ${own}`]),
+      ...(own === undefined
+        ? describeExpiry(this.nodeId, credentials?.required ?? [], Date.now())
+        : [`${this.nodeId} needs a valid certificate: ${own}`]),
       ...(reloadDoubt === undefined ? [] : [reloadDoubt]),
       ...[...this.#peers.values()].flatMap((peer) => peer.explain() ?? []),
       ...(this.#acceptor?.explain() ?? []),

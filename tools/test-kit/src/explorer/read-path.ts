@@ -19,7 +19,7 @@ export class ReadPath {
     const { electionTimeoutMs } = TIMING;
     this.#core = core;
     this.#clock = { now: () => time.monotonicMs, wallTime: () => time.wallMs } as Clock;
-    this.#lease = hasLeases ? new ReadLease(this.#clock, electionTimeoutMs) : undefined;
+    this.#lease = hasLeases ? new ReadLease(this.#clock) : undefined;
     const transport = { onRequest: () => () => {} } as never;
     this.#service = new ReadIndexService(
       { core, input: (give) => give(core) },

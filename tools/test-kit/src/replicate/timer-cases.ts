@@ -116,23 +116,44 @@ export function timerCases(consensus: Consensus): void {
     expect(restored.metrics()).toMatchObject({ timers: 1, failedTimers: 0 });
   });
 
-  test("beyond the limit, the oldest failed timers are dropped and counted", async () => {
+  test("no failed timer is dropped, and an operator reruns or discards many at once", async () => {
     const { start, done, clock } = createLab(consensus, {
       peers: [],
+      state: { isFixed: false, runs: 0 },
       actions: {
-        run() {
-          throw Object.create(null);
+        buy: (state: any) => void (state.isFixed = true),
+        run(state: any) {
+          if (!state.isFixed) throw Object.create(null);
+          state.runs++;
         },
       },
       setUpTimers(timers) {
-        for (let at = 0; at < 10_002; at++) timers.schedule(`${at}`, 0, "run");
+        for (let at = 0; at < 10_002; at++) timers.schedule(`${at % 2}/${at}`, 0, "run");
       },
     });
     const node = await start(A);
     await done(node.ready());
     await clock.advance(500);
-    expect(node.metrics()).toMatchObject({ failedTimers: 10_000, droppedTimers: 2 });
-    expect(await done(node.timers.list({ prefix: "0" }))).toEqual([]);
+    expect(node.metrics()).toMatchObject({ timers: 0, failedTimers: 10_002 });
+    expect(await done(node.timers.discardAll({ prefix: "0/" }))).toBe(5_001);
+    await done(node.actions.buy());
+    expect(await done(node.timers.rerunAll())).toBe(5_001);
+    await clock.advance(500);
+    expect(node.metrics()).toMatchObject({ timers: 0, failedTimers: 0 });
+    expect(node.readLocal((state) => state.runs)).toBe(5_001);
+  });
+
+  test("the arguments of all timers of one call are limited, and a larger call has no effect", async () => {
+    const actions: Actions<any> = {
+      run(_, count: number) {
+        const text = "x".repeat(40 * 1024 * 1024);
+        for (let at = 0; at < count; at++) this.schedule(`${at}`, this.now + 1e9, "run", text);
+      },
+    };
+    const { start, done } = createLab(consensus, { peers: [], actions });
+    const node = await start(A);
+    await expect(done(node.actions.run(2))).rejects.toMatchObject({ code: "too-large" });
+    expect(node.metrics().timers).toBe(0);
   });
 
   test("the timers of a new state run, and only a call that changes it prevents a restore", async () => {

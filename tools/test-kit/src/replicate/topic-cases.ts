@@ -299,6 +299,31 @@ export function topicCases(consensus: Consensus): void {
     expect(updates).toEqual([{ gap: 0 }, 1]);
   });
 
+  test("a change by another version of an action is a gap, and one by the same version is not", async () => {
+    const run = function (this: any, state: any): void {
+      this.emit("a", ++state.soup);
+    };
+    const emitting = function (this: any, state: any): void {
+      this.emit("a", --state.soup);
+    };
+    const silent = (state: any): void => void state.soup--;
+    const queries = { soup: (state: any): number => state.soup };
+    const lab = createLab(consensus, { events: {}, queries } as Options);
+    const nodes = await lab.startAll({ actions: { run, buy: silent } });
+    const { address } = nodes.find((node) => !node.status().isLeader)!;
+    const node = await lab.start(address, { actions: { run, buy: emitting } });
+    const updates: unknown[] = [];
+    const listener = (update: any): void =>
+      void updates.push(update.event ?? { gap: update.result });
+    subscribe(node as any, "a", listener, { query: "soup" } as never);
+    for (const action of ["run", "buy", "run"] as const) {
+      await lab.clock.advance(1_000);
+      await lab.done(node.actions[action]());
+    }
+    await lab.clock.advance(1_000);
+    expect(updates).toEqual([{ gap: 10 }, 11, { gap: 10 }, 11]);
+  });
+
   test("a test cluster's subscriber gets the events of timers", async () => {
     await using cluster = await replicateInMemoryWith(
       consensus,

@@ -11,7 +11,7 @@ import type { ReadLease } from "./read-lease.ts";
 const NOTHING = new Uint8Array(0);
 
 /** Called with the index that a read must see, or undefined if no leader could be confirmed. */
-export type ReadIndexListener = (index: number | undefined) => void;
+export type ReadIndexListener = (index: number | undefined, leaseMs?: number) => void;
 
 /**
  * Obtains read indices: from the core if this node is the leader, and otherwise from the leader.
@@ -64,7 +64,7 @@ export class ReadIndexService {
     reads,
     abandonedReads,
   }: Pick<Ready<unknown, unknown>, "reads" | "abandonedReads">): void {
-    for (const { id, index } of reads) this.#notify(id, index);
+    for (const { id, index, leaseMs } of reads) this.#notify(id, index, leaseMs);
     for (const id of abandonedReads) this.#notify(id, undefined);
   }
 
@@ -88,17 +88,17 @@ export class ReadIndexService {
     if (lease?.holds(term)) return listener(commitIndex);
     const asked = lease?.ask(term);
     const id = ++this.#lastId;
-    this.#waiting = renewed(this.#waiting, id).set(id, (index) => {
-      if (asked && index !== undefined) lease?.confirmed(asked);
+    this.#waiting = renewed(this.#waiting, id).set(id, (index, leaseMs) => {
+      if (asked && leaseMs) lease?.confirmed(asked, leaseMs);
       listener(index);
     });
     if (!this.#engine.input((core) => core.read(id))) this.#notify(id, undefined);
   }
 
-  #notify(id: number, index: number | undefined): void {
+  #notify(id: number, index: number | undefined, leaseMs?: number): void {
     const listener = this.#waiting.get(id);
     this.#waiting.delete(id);
-    listener?.(index);
+    listener?.(index, leaseMs);
   }
 
   #forward(to: string, listener: ReadIndexListener): void {

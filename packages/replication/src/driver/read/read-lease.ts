@@ -1,6 +1,6 @@
 import type { Clock } from "@quorate/runtime";
 
-/** Length of a lease as a fraction of the election timeout. The rest allows for clock drift. */
+/** Length of a lease as a fraction of what the followers granted. The rest allows for clock drift. */
 const LEASE_FRACTION = 0.5;
 /**
  * If the wall and monotonic clocks diverge by this fraction of a lease, the machine was suspended.
@@ -15,20 +15,19 @@ interface Confirmed {
 
 /**
  * Lets a leader serve reads without a round of messages (Raft dissertation, §6.4.1). A follower
- * that confirms the leader votes for no other node for an election timeout. The clock is checked at
+ * that confirms the leader states for how long it votes for no other node. The clock is checked at
  * each read, so a paused process finds its lease expired. A suspended machine is detected because
  * its wall clock has advanced further than its monotonic clock.
  */
 export class ReadLease {
   readonly #clock: Clock;
-  readonly #lengthMs: number;
+  #lengthMs = 0;
   #confirmed: Confirmed | undefined;
   /** The last term with a leadership transfer. Followers vote in a transfer despite the lease. */
   #revokedTerm = 0;
 
-  constructor(clock: Clock, electionTimeoutMs: number) {
+  constructor(clock: Clock) {
     this.#clock = clock;
-    this.#lengthMs = LEASE_FRACTION * electionTimeoutMs;
   }
 
   /**
@@ -38,8 +37,10 @@ export class ReadLease {
     return { term, nowMs: this.#clock.now(), wallMs: this.#clock.wallTime() };
   }
 
-  confirmed(asked: Confirmed): void {
-    if (asked.term > this.#revokedTerm) this.#confirmed = asked;
+  confirmed(asked: Confirmed, grantedMs: number): void {
+    if (asked.term <= this.#revokedTerm) return;
+    this.#confirmed = asked;
+    this.#lengthMs = LEASE_FRACTION * grantedMs;
   }
 
   /** Whether the lease guarantees that this node, as leader of `term`, is still the only leader. */

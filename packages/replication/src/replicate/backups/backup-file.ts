@@ -51,11 +51,11 @@ export async function openBackup<D extends { readonly state: unknown }>(
 /** Writes a backup to an empty file. */
 export function writeBackup(
   file: File,
-  { version, declared, index, storeId, lastChange, ...contents }: FrozenReplica,
+  { version, declared, shape, index, storeId, lastChange, ...contents }: FrozenReplica,
   createdAtMs: number,
   signal?: AbortSignal,
 ): Promise<void> {
-  const header = { version, declared, createdAtMs, index, history: storeId, lastChange };
+  const header = { version, declared, shape, createdAtMs, index, history: storeId, lastChange };
   const chunks = async function* (): AsyncIterable<Uint8Array> {
     for (const chunk of encodeImage("backup", { ...contents, header })) {
       signal?.throwIfAborted();
@@ -69,8 +69,9 @@ export function writeBackup(
 export function readBackup(fileSystem: FileSystem, path: string): Promise<StoredBackup> {
   return withVerified(fileSystem, path, async (body) => {
     const { header, ...contents } = await decodeImage("backup", body.read());
-    const { version, declared, createdAtMs, index, history, lastChange } = header as Header;
-    return { ...contents, version, declared, createdAtMs, index, storeId: history, lastChange };
+    const { version, declared, shape, createdAtMs, index, lastChange } = header as Header;
+    const storeId = (header as Header).history;
+    return { ...contents, version, declared, shape, createdAtMs, index, storeId, lastChange };
   });
 }
 

@@ -114,13 +114,13 @@ export class FirstRestore {
       if (peers.silent.length === 0) return null;
       throw new Error(
         `it has no backup here, but ${peers.silent.join(" and ")} may see one. Start all nodes, or ` +
-          "run `quorate-replicate restore --empty`",
+          "run `quorate-replicate restore FILE` or `quorate-replicate restore --empty`",
       );
     }
     if (!best) {
       throw new Error(
-        "it has no backup. Check the location. If this is the first start of the application, " +
-          "remove restoreFrom, or run `quorate-replicate restore --empty`",
+        "it has no backup. Check the location, or run `quorate-replicate restore FILE`. If this is " +
+          "the first start of the application, remove restoreFrom, or run `quorate-replicate restore --empty`",
       );
     }
     const rival = candidates.find(({ storeId }) => storeId !== best.storeId);

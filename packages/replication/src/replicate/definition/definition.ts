@@ -11,6 +11,7 @@ import { validate } from "../../replication-error.ts";
 import { ValueCopier } from "../state/value-copier.ts";
 import { isObject, kindOf } from "../state/value-kind.ts";
 import type { EventContext, TimerContext, TimerSetup } from "./contexts.ts";
+import { type Shape, shapeOf } from "./shape.ts";
 
 /**
  * Functions that change the state. Each receives the state and then the caller's arguments. An
@@ -51,7 +52,7 @@ export type ActionCalls<A> = {
 export interface Definition<State extends object, A extends Actions<State>> {
   /**
    * The state of a new cluster: an object, array, Map or Set. It is copied. Once the cluster has a
-   * state, only new top-level properties of an object are added to that. If the nodes of a new
+   * state, only new properties of plain objects are added to that, at any depth. If the nodes of a new
    * cluster have different values, all adopt that of an arbitrary one.
    */
   readonly state: State;
@@ -144,6 +145,7 @@ export type QueriesOf<D> = D extends AnyDefinition & { readonly queries: infer Q
 /** A validated definition with its defaults, without the user's types. */
 export interface Program {
   readonly state: object;
+  readonly shape: Shape;
   readonly actions: ReadonlyMap<string, Actions<object>[string]>;
   readonly queries: ReadonlyMap<string, Queries<object>[string]>;
   readonly hasEvents: boolean;
@@ -176,10 +178,12 @@ export function toProgram<State extends object>(
   definition: Definition<State, Actions<State>> & EventsOption,
 ): Program {
   const { state, actions, queries = {}, version = 1, migrate, setUpTimers } = definition;
+  const copy = copyState(state, "state");
   return {
     actions: functionsByName("actions", actions) as Program["actions"],
     queries: functionsByName("queries", queries) as Program["queries"],
-    state: copyState(state, "state"),
+    state: copy,
+    shape: shapeOf(copy),
     hasEvents: definition.events !== undefined,
     keyRetentionMs: definition.keyRetentionMs ?? 86_400_000,
     version,

@@ -1,4 +1,5 @@
 import { ReplicationError } from "../../replication-error.ts";
+import type { Shape } from "../definition/shape.ts";
 import type { StoredKey } from "../keys/stored-keys.ts";
 import { decodeValue, encodeValue } from "../state/state-codec.ts";
 import type { TimerWrite } from "../timers/timers.ts";
@@ -93,6 +94,8 @@ export interface Round {
   readonly base: number;
   /** Whether the code that ran them has `events`. */
   readonly hasEvents: boolean;
+  /** With `events`, the `codeDigest` of its batches. Release 0.3.0 writes none. */
+  readonly code?: number;
   readonly batches: readonly RanBatch[];
 }
 
@@ -112,6 +115,8 @@ export interface Declaration {
   readonly kind: "declare";
   readonly version: number;
   readonly properties: object;
+  /** Is recorded, and changes neither the state nor its revision. Release 0.3.0 ignores it. */
+  readonly shape?: Shape;
 }
 
 /** A part of an entry that is too large for the log. The last part applies the entry. */
@@ -128,6 +133,7 @@ export interface InstallEffects {
   readonly version: number;
   /** The names of the declared properties. Absent in the logs of release 0.2.0 and earlier. */
   readonly declared?: readonly string[] | undefined;
+  readonly shape?: Shape | undefined;
   /** Only in those logs: keeps batches suspended afterwards. */
   readonly hold?: boolean;
   /** Whether the state comes from a backup. */

@@ -1,5 +1,5 @@
 import { FileSystemError, pause } from "@quorate/runtime";
-import { createFile, emitFailure, Listeners } from "@quorate/runtime/internal";
+import { createFile, emitNodeFailure, Listeners } from "@quorate/runtime/internal";
 import { is } from "@quorate/runtime/options/internal";
 import { describeMetrics } from "@quorate/runtime/metrics/internal";
 import type { NetworkAddress, TlsOptions } from "@quorate/transport/tcp";
@@ -24,6 +24,7 @@ import { KEY_BINDERS } from "../protocol/idempotency-key.ts";
 import { copyCall } from "../protocol/pending-calls.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import { initialState, migrate } from "../replica/migration.ts";
+import { addInitialValues, missingPaths } from "../replica/nested-properties.ts";
 import type { Replica } from "../replica/replica.ts";
 import { requireOutsideAction, runQuery } from "../state/run-action.ts";
 import { createTimerControl, type TimerControl } from "../timers/timer-control.ts";
@@ -132,11 +133,14 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
   readLocal<Result>(query: (state: State) => Result): Result {
     validate.argument("query", query, is.function);
     if (!this.#mayReadLocally) throw this.#readiness.unavailable("cannot read the state");
-    const { state, newProperties } = this.#replica;
-    return runQuery(
-      newProperties ? { ...newProperties, ...state } : state,
-      query as (view: object) => Result,
-    );
+    const { program } = this.#settings;
+    const { state, shape, mustDeclare, newProperties } = this.#replica;
+    const added = mustDeclare && shape ? missingPaths(program, state, shape) : [];
+    return runQuery(newProperties ? { ...newProperties, ...state } : state, (view) => {
+      // A query's changes are discarded.
+      addInitialValues(program, view, added);
+      return query(view as State);
+    });
   }
 
   get #mayReadLocally(): boolean {
@@ -276,7 +280,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
 
   async #backup(path: string): Promise<void> {
     const { fileSystem, random } = this.#settings;
-    const contents = await this.#parts.reads.latest(() => this.#replica.freeze());
+    const contents = await this.#parts.reads.stored(() => this.#replica.freeze());
     const { timeMs } = this.#parts.peers;
     try {
       await createFile(fileSystem, path, (file) => writeBackup(file, contents, timeMs), random);
@@ -368,7 +372,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
     this.#readiness.stop(error);
     this.#parts.topics?.fail(error);
     if (this.#errorListeners.size === 0)
-      emitFailure("QUORATE_NODE_FAILED", error.message, { node: this.address, err: error });
+      emitNodeFailure(error.message, { node: this.address, err: error });
     else defer(() => this.#errorListeners.emit(error));
     this.stop().catch(() => {}); // The failure that caused this has been reported.
   }

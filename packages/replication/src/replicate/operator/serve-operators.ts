@@ -114,7 +114,7 @@ function createHandlers(parts: Parts): Handlers {
   const { node, member, readiness, reads, sync, fileSystem, clock, timeoutMs } = parts;
   const replica = member.log.machine;
   const read = <Result>(use: () => Result): Promise<Result> =>
-    readiness.acceptRead(() => reads.latest(use));
+    readiness.acceptRead(() => reads.stored(use));
   let isTransferring = false;
   const withStagedFile = async (use: (file: StagedFile) => Promise<void>): Promise<void> => {
     if (isTransferring)

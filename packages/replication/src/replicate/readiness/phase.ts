@@ -2,6 +2,7 @@
 import { ReplicationError } from "../../replication-error.ts";
 import type { Program } from "../definition/definition.ts";
 import { describeRenaming } from "../replica/declared-properties.ts";
+import { describeChangedKind } from "../replica/nested-properties.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Peers } from "./peers.ts";
 
@@ -32,8 +33,8 @@ export type Phase =
   | "migrating"
   /** The state is older than this node's code, and no migration is running. */
   | "awaiting-migration"
-  /** The `state` option has gained one property and lost another, without a new version. */
-  | "renamed"
+  /** The `state` option renames a property or changes its type, without a new version. */
+  | "reshaped"
   /** The `state` option has new properties, which the node is adding to the state. */
   | "declaring"
   /** A transfer is in progress, during which replicas skip all rounds. */
@@ -65,7 +66,7 @@ export const SERVICE: Readonly<Record<Phase, Service>> = {
   "awaiting-rollout": "rejects",
   migrating: "waits",
   "awaiting-migration": "waits",
-  renamed: "fails",
+  reshaped: "fails",
   declaring: "waits",
   suspended: "serves-reads",
   ready: "serves-all",
@@ -108,7 +109,7 @@ export function phaseOf(facts: Facts): Phase {
     if (peers.anyRunsVersion(version) && !peers.isMajorityUpgraded) return "awaiting-rollout";
     return replica.transfer?.pauseMs === undefined ? "awaiting-migration" : "migrating";
   }
-  if (replica.newProperties) return renamingOf(facts) === undefined ? "declaring" : "renamed";
+  if (replica.mustDeclare) return reshapingOf(facts) === undefined ? "declaring" : "reshaped";
   return replica.transfer ? "suspended" : "ready";
 }
 
@@ -137,7 +138,7 @@ export function errorOf(phase: Phase, facts: Facts): ReplicationError | undefine
       return facts.migration as ReplicationError;
     case "superseded":
     case "outdated":
-    case "renamed":
+    case "reshaped":
       return new ReplicationError("version-mismatch", describePhase(phase, facts)!);
     case "out-of-sync":
       return new ReplicationError("out-of-sync", describePhase(phase, facts)!);
@@ -178,8 +179,8 @@ export function describePhase(phase: Phase, facts: Facts): string | undefined {
         `the state has version ${replica.version}, and is migrated once a majority of the voters ` +
         `run version ${program.version}; until then, use a node with the older code`
       );
-    case "renamed":
-      return renamingOf(facts);
+    case "reshaped":
+      return reshapingOf(facts);
     case "declaring":
       return "the new properties of the state option are being added";
     case "suspended":
@@ -189,7 +190,9 @@ export function describePhase(phase: Phase, facts: Facts): string | undefined {
   }
 }
 
-function renamingOf({ program, replica }: Facts): string | undefined {
-  const { state, declared = [], newProperties } = replica;
-  return newProperties && describeRenaming(program, state, declared, newProperties);
+function reshapingOf({ program, replica }: Facts): string | undefined {
+  const { state, shape, newProperties } = replica;
+  const changed = describeChangedKind(program, state, shape);
+  if (changed) return `${changed}; increase version and pass migrate`;
+  return newProperties && describeRenaming(program, replica, newProperties);
 }

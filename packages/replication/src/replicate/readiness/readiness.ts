@@ -19,6 +19,14 @@ interface Parts extends Pick<Facts, "program" | "replica" | "peers" | "firstRest
   readonly explainMember: () => readonly string[];
 }
 
+const OTHER_CODE: ReadonlySet<Phase> = new Set<Phase>([
+  "superseded",
+  "outdated",
+  "migration-failed",
+  "awaiting-rollout",
+  "reshaped",
+]);
+
 /**
  * Records the events on which a node's `Phase` depends, and lets its parts wait for a condition.
  *
@@ -63,6 +71,11 @@ export class Readiness {
   get isReadable(): boolean {
     const service = SERVICE[this.phase];
     return service === "serves-all" || service === "serves-reads";
+  }
+
+  /** Whether the replica is intact, and is not served only because this node's code does not fit. */
+  get hasOtherCode(): boolean {
+    return OTHER_CODE.has(this.phase) && this.#facts.replica.isConverted;
   }
 
   /** Whether calls and reads fail without waiting. */

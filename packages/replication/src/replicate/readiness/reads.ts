@@ -20,21 +20,36 @@ export class Reads {
   }
 
   /** Calls `use` at a moment when the state is readable and has every acknowledged call. */
-  async latest<Result>(
+  latest<Result>(
     use: () => Result,
     options: WaitOptions = {},
     givesUp = (): boolean => this.#parts.readiness.isRejecting,
+  ): Promise<Result> {
+    return this.#read(use, options, () => this.#parts.readiness.isReadable, givesUp);
+  }
+
+  /** Same as `latest`, for a reader that needs none of this node's code, such as a backup. */
+  stored<Result>(use: () => Result): Promise<Result> {
+    const { readiness } = this.#parts;
+    const givesUp = (): boolean => readiness.isRejecting;
+    return this.#read(use, {}, () => readiness.isReadable || readiness.hasOtherCode, givesUp);
+  }
+
+  async #read<Result>(
+    use: () => Result,
+    options: WaitOptions,
+    isReadable: () => boolean,
+    givesUp: () => boolean,
   ): Promise<Result> {
     const { readiness, clock, timeoutMs: defaultMs } = this.#parts;
     const { signal, timeoutMs = defaultMs } = options;
     const deadlineMs = clock.now() + timeoutMs;
     // The query's own errors are returned, so that they are not mistaken for the log's.
-    const attempt = (): Outcome<Result> | undefined =>
-      readiness.isReadable ? outcomeOf(use) : undefined;
+    const attempt = (): Outcome<Result> | undefined => (isReadable() ? outcomeOf(use) : undefined);
     do {
-      await readiness.until(() => readiness.isReadable || givesUp(), deadlineMs, signal);
+      await readiness.until(() => isReadable() || givesUp(), deadlineMs, signal);
       signal?.throwIfAborted();
-      if (!readiness.isReadable) break;
+      if (!isReadable()) break;
       const wait = { timeoutMs: Math.max(1, deadlineMs - clock.now()), ...(signal && { signal }) };
       const read = await this.#parts.log.read(attempt, wait).catch(() => undefined);
       signal?.throwIfAborted();

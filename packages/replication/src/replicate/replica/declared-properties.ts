@@ -5,8 +5,10 @@
 import { emitWarning } from "@quorate/runtime/internal";
 import { describeValue } from "@quorate/runtime/options/internal";
 import type { Program } from "../definition/definition.ts";
+import type { Shape } from "../definition/shape.ts";
 import { kindOf } from "../state/value-kind.ts";
 import type { VersionedState } from "./migration.ts";
+import { holdsData } from "./nested-properties.ts";
 
 /** Returns the properties of the `state` option that are not declared yet, if there are any. */
 export function undeclaredIn(
@@ -43,16 +45,17 @@ export function declaredOf(
   return names;
 }
 
-/** Lists the new properties of the `state` option, if it also lacks some that `state` has. */
+/** Lists the new properties of the `state` option, if it also lacks one that holds data. */
 export function renamedProperties(
   program: Program,
   state: object,
   declared: readonly string[],
+  shape: Shape | undefined,
 ): string | undefined {
   const undeclared = Object.keys(undeclaredIn(program, state, declared) ?? {});
   const added = undeclared.filter((name) => !Object.hasOwn(state, name));
   const hasDropped = (): boolean =>
-    Object.keys(state).some((name) => !Object.hasOwn(program.state, name));
+    Object.keys(state).some((name) => isLost(program, state, name, shape));
   return added.length > 0 && hasDropped() ? added.map(describeValue).join(", ") : undefined;
 }
 
@@ -62,20 +65,22 @@ export function renamedProperties(
  */
 export function describeRenaming(
   program: Program,
-  state: object,
-  declared: readonly string[],
+  { state, declared = [], shape }: Pick<VersionedState, "state" | "declared" | "shape">,
   added: object,
 ): string | undefined {
   const gained = Object.keys(added).filter((name) => !Object.hasOwn(state, name));
-  const lost = declared.filter(
-    (name) => Object.hasOwn(state, name) && !Object.hasOwn(program.state, name),
-  );
+  const lost = declared.filter((name) => isLost(program, state, name, shape));
   if (gained.length === 0 || lost.length === 0) return undefined;
   const list = (names: string[]): string => names.map(describeValue).join(", ");
   return (
     `the state option has gained ${list(gained)} and lost ${list(lost)} without a new version; ` +
     `increase version and pass migrate, or keep ${list(lost)} in the state option`
   );
+}
+
+function isLost(program: Program, state: object, name: string, shape: Shape | undefined): boolean {
+  const isOmitted = Object.hasOwn(state, name) && !Object.hasOwn(program.state, name);
+  return isOmitted && holdsData(Reflect.get(state, name), [name], shape);
 }
 
 export function propertiesOf({ state }: Program): string[] {

@@ -2,6 +2,7 @@ import type { Clock } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { ReplicationError } from "../../replication-error.ts";
 import { copyState, type Program } from "../definition/definition.ts";
+import type { Shape } from "../definition/shape.ts";
 import type { StoredKey } from "../keys/stored-keys.ts";
 import { isStorableState } from "../state/in-slices.ts";
 import { requireSynchronous } from "../state/run-action.ts";
@@ -9,6 +10,7 @@ import { kindOf } from "../state/value-kind.ts";
 import { setUpTimers } from "../timers/timer-control.ts";
 import { describeOrphan, type ScheduledCall } from "../timers/timers.ts";
 import { declaredOf, propertiesOf, renamedProperties } from "./declared-properties.ts";
+import { describeChangedKind, migratedShape } from "./nested-properties.ts";
 
 /** Same as in `Progress`. Backups and states of earlier releases have neither. */
 export interface Lineage {
@@ -23,6 +25,8 @@ export interface VersionedState extends Lineage {
   readonly keys?: readonly StoredKey[] | undefined;
   /** The names of the declared properties. Release 0.2.0 recorded none. */
   readonly declared: readonly string[] | undefined;
+  /** Their paths and kinds. Release 0.3.0 recorded none. */
+  readonly shape?: Shape | undefined;
 }
 
 /**
@@ -62,7 +66,8 @@ export async function migrate(
       [program.state, result].some((one) => Object.hasOwn(one, name)),
     );
     const { storeId, keys } = old;
-    return { storeId, keys, state: result, version: program.version, timers, declared: kept };
+    const shape = old.shape && migratedShape(program, result, old.shape);
+    return { storeId, keys, state: result, version: program.version, timers, declared: kept, shape };
   } catch (cause) {
     const message = `cannot migrate the state from version ${version} to ${program.version}`;
     throw new ReplicationError("version-mismatch", `${message}: ${messageOf(cause)}`, { cause });
@@ -71,14 +76,16 @@ export async function migrate(
 
 function convert(
   program: Program,
-  { state, version }: VersionedState,
+  { state, version, shape }: VersionedState,
   declared: readonly string[],
 ): object {
   if (program.migrate)
     return requireSynchronous(program.migrate(state, version), "migrate") as object;
+  const changed = describeChangedKind(program, state, shape);
+  if (changed) throw new Error(`the migrate option is missing, and ${changed}`);
   const missing =
     kindOf(state) === kindOf(program.state)
-      ? renamedProperties(program, state, declared)
+      ? renamedProperties(program, state, declared, shape)
       : "the type";
   if (!missing) return state;
   throw new Error(
@@ -87,7 +94,7 @@ function convert(
 }
 
 export function initialState(program: Program, nowMs: number): VersionedState {
-  const { state, version } = program;
+  const { state, version, shape } = program;
   const timers = setUpTimers(program, state, [], 0, nowMs);
-  return { state, version, timers, declared: propertiesOf(program) };
+  return { state, version, timers, declared: propertiesOf(program), shape };
 }

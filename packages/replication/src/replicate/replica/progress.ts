@@ -1,3 +1,4 @@
+import type { Shape } from "../definition/shape.ts";
 import type { Hold, RanBatch } from "../entries/entry.ts";
 
 /** A replica's bookkeeping. Snapshots store it, so a field that was added later is optional. */
@@ -10,6 +11,8 @@ export interface Progress {
   version: number;
   /** The names of the properties that nodes have declared in their `state` option. */
   declared?: readonly string[] | undefined;
+  /** The shapes of those options, merged. Release 0.3.0 recorded none. */
+  shape?: Shape | undefined;
   timeMs: number;
   /** The last applied sequence number of each caller, least recently active first. */
   readonly sequences: Map<string, number>;

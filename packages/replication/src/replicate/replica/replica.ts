@@ -14,6 +14,8 @@ import {
   verifyCalls,
 } from "../call-log/call-log.ts";
 import type { Program } from "../definition/definition.ts";
+import { coversShape, mergeShapes, type Shape } from "../definition/shape.ts";
+import { codeDigest } from "../entries/code-digest.ts";
 import type { TopicEvent } from "../entries/emitted-events.ts";
 import {
   type Batch,
@@ -65,7 +67,7 @@ export interface ReplicaObserver {
   ran?(round: AppliedRound): void;
   /** Called with the events of a round, if it has any. */
   emitted?(events: readonly TopicEvent[]): void;
-  /** Called for a change that code without `events` has made. */
+  /** Called for a change by code that may emit fewer events than this node's. */
   missedEvents?(): void;
   /** Called with the actions that changed the state, or with none if no action did. */
   changed?(index: number, actions: readonly string[]): void;
@@ -95,6 +97,7 @@ export class Replica implements StateMachine {
   /** Undefined once a release that logs writes has installed the state. */
   #verification: Verification | undefined = { calls: [], divergence: undefined };
   #newProperties: object | undefined;
+  #mustDeclare = false;
 
   /** @param caller The ID in this node's own batches. */
   constructor(program: Program, caller: string) {
@@ -135,7 +138,16 @@ export class Replica implements StateMachine {
     return this.#progress.declared;
   }
 
-  /** The properties of this node's `state` option that it must declare before it serves. */
+  get shape(): Shape | undefined {
+    return this.#progress.shape;
+  }
+
+  /** Whether this node's `state` option has a path or a kind that it must declare before it serves. */
+  get mustDeclare(): boolean {
+    return this.#mustDeclare;
+  }
+
+  /** The top-level properties among those. */
   get newProperties(): object | undefined {
     return this.#newProperties;
   }
@@ -193,11 +205,12 @@ export class Replica implements StateMachine {
     const frozen = new FrozenState();
     this.#frozen.add(frozen);
     const release = (): void => void this.#frozen.delete(frozen);
-    const { state, version, declared, index, lineage } = this;
+    const { state, version, declared, shape, index, lineage } = this;
     return {
       state,
       version,
       declared,
+      shape,
       index,
       ...lineage,
       timers: this.#timers.all(),
@@ -311,7 +324,7 @@ export class Replica implements StateMachine {
     this.#applyEntry(decodeEntry(Buffer.concat(received.bytes)));
   }
 
-  #applyRound({ base, hasEvents, batches }: Round): void {
+  #applyRound({ base, hasEvents, code, batches }: Round): void {
     if (base !== this.revision || this.transfer) return;
     this.#revise();
     const observers = this.#observers;
@@ -330,11 +343,13 @@ export class Replica implements StateMachine {
     // Listeners and subscribers count by log index, so they get all batches of a round at once.
     const events = batches.flatMap((batch) => batch.events.map((event) => ({ index, ...event })));
     const changedBy = batches.flatMap((batch) => batch.changedBy);
+    const mayLackEvents =
+      !hasEvents || (code !== undefined && code !== codeDigest(this.#program, batches));
     for (const observer of observers) {
       if (ran && !ran.isEmpty) observer.ran?.(ran);
       if (events.length > 0) observer.emitted?.(events);
       if (changedBy.length === 0) continue;
-      if (!hasEvents) observer.missedEvents?.();
+      if (mayLackEvents) observer.missedEvents?.();
       observer.changed?.(index, changedBy);
     }
   }
@@ -376,8 +391,14 @@ export class Replica implements StateMachine {
     for (const frozen of this.#frozen) frozen.preserve(object);
   };
 
-  #declare({ version, properties }: Declaration): void {
+  #declare({ version, properties, shape }: Declaration): void {
     if (version !== this.version || this.transfer) return;
+    if (shape) this.#progress.shape = mergeShapes(this.shape, shape);
+    this.#addProperties(properties);
+    this.#findNewProperties();
+  }
+
+  #addProperties(properties: object): void {
     const known = new Set(this.declared);
     const added = Object.entries(properties).filter(([name]) => !known.has(name));
     if (added.length === 0) return;
@@ -389,7 +410,6 @@ export class Replica implements StateMachine {
     for (const [name, value] of missing) setProperty(this.#state, name, value);
     adjustKeyCount(this.#state, missing.length);
     sizeOfState(this.#state).needsScan = true;
-    this.#findNewProperties();
     if (missing.length === 0) return;
     for (const observer of this.#observers) observer.changed?.(this.index, []);
   }
@@ -403,7 +423,7 @@ export class Replica implements StateMachine {
   }
 
   #install({ install, values, keys }: Received, isCurrent: boolean): void {
-    const { id, version, declared, keepsState, isRestored, timeMs } = install;
+    const { id, version, declared, shape, keepsState, isRestored, timeMs } = install;
     const progress = this.#progress;
     const [state, timers] = keepsState ? [this.#state, values[0]] : [values[0]!, values[1] ?? []];
     this.#state = state;
@@ -411,7 +431,7 @@ export class Replica implements StateMachine {
     if (isRestored) this.#keys = new StoredKeys(keys);
     if (isRestored || this.version > 0) progress.lastChange = install.lastChange ?? id;
     if (install.history !== undefined) progress.history = install.history;
-    Object.assign(progress, { version, declared }, isRestored && { isRestored });
+    Object.assign(progress, { version, declared, shape }, isRestored && { isRestored });
     if (timeMs !== undefined) progress.timeMs = timeMs;
     if (isCurrent) this.#verification = undefined;
     else if (!keepsState) {
@@ -435,5 +455,7 @@ export class Replica implements StateMachine {
     const program = this.#program;
     const isComparable = declared && version === program.version;
     this.#newProperties = isComparable ? undeclaredIn(program, state, declared) : undefined;
+    this.#mustDeclare =
+      !!this.#newProperties || (!!isComparable && !coversShape(this.shape, program.shape));
   }
 }

@@ -3,6 +3,7 @@ import type { Clock } from "@quorate/runtime";
 import type { Allowance } from "../actions/allowance.ts";
 import { type RoundScope, runBatch, tentatively } from "../actions/run-batch.ts";
 import type { Program } from "../definition/definition.ts";
+import { codeDigest } from "../entries/code-digest.ts";
 import type { RanBatch, Round } from "../entries/entry.ts";
 import { ResultEncoder } from "../entries/sent-results.ts";
 import { CLIENT_PREFIX } from "../protocol/client-protocol.ts";
@@ -49,7 +50,8 @@ export function runRound(
       count++;
     }
     const { hasEvents } = program;
-    return { round: { kind: "round", base: replica.revision, hasEvents, batches }, count };
+    const code = hasEvents && { code: codeDigest(program, batches) };
+    return { round: { kind: "round", base: replica.revision, hasEvents, ...code, batches }, count };
   });
 }
 

@@ -195,7 +195,10 @@ export class TimerChanges {
     validate.argument(`the time of the timer ${describeValue(name)}`, atMs, TIME);
     const { size, failed } = this.#timers;
     if (!this.#isPending(name) && size + failed.size + this.#growth >= MAX_TIMERS) {
-      throw new ReplicationError("overloaded", `${MAX_TIMERS} timers are already pending or failed`);
+      throw new ReplicationError(
+        "overloaded",
+        `${MAX_TIMERS} timers are already pending or failed`,
+      );
     }
     const copier = new ValueCopier();
     const args = copier.copy(given, `the arguments of the timer ${describeValue(name)}`);

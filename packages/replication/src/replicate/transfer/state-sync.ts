@@ -15,6 +15,7 @@ import { initialState, migrate, type VersionedState } from "../replica/migration
 import type { Replica } from "../replica/replica.ts";
 import type { EntryWriter } from "../rounds/entry-writer.ts";
 import { copyInSlices } from "../state/in-slices.ts";
+import { declare } from "./declare.ts";
 import type { StateSender, StateToSend } from "./state-sender.ts";
 
 interface Parts {
@@ -46,7 +47,7 @@ export class StateSync {
 
   /** Takes the next step, if any is needed. Call it periodically once the replica has caught up. */
   async step(): Promise<void> {
-    const { readiness, peers, sender, writer, clock } = this.#parts;
+    const { readiness, peers, sender, log, clock } = this.#parts;
     const replica = this.#replica;
     await sender.abortIfAbandoned();
     if (sender.isSending || replica.transfer) return;
@@ -70,7 +71,7 @@ export class StateSync {
           await sender.send(() => this.#migrated(), peers.migrationPauseMs);
         break;
       case "declaring":
-        await writer.commit({ kind: "declare", version, properties: replica.newProperties! });
+        await declare({ ...this.#parts, replica }, log.status().nodeId);
         break;
       default:
         return;
@@ -163,8 +164,8 @@ export class StateSync {
 
   #restored(backup: VersionedState): StateToSend {
     const { state, timers, version, declared, storeId = this.#parts.caller, lastChange } = backup;
-    const { keys } = backup;
-    return { state, timers, keys, version, declared, storeId, lastChange, isRestored: true };
+    const { keys, shape } = backup;
+    return { state, timers, keys, version, declared, shape, storeId, lastChange, isRestored: true };
   }
 
   #unknown(problem: string): ReplicationError {
@@ -175,8 +176,8 @@ export class StateSync {
   }
 
   #current(): VersionedState {
-    const { state, version, timers, declared } = this.#replica;
-    return { state, version, timers: timers.all(), declared };
+    const { state, version, timers, declared, shape } = this.#replica;
+    return { state, version, timers: timers.all(), declared, shape };
   }
 
   /** Returns undefined if another member has converted the state. */

@@ -1,0 +1,20 @@
+import { crc32 } from "node:zlib";
+import type { Program } from "../definition/definition.ts";
+import type { RanBatch } from "./entry.ts";
+
+const digests = new WeakMap<object, number>();
+
+/**
+ * Identifies the source text of the actions that made changes in these batches. A node that gets
+ * another value for its own actions may have emitted other events.
+ */
+export function codeDigest({ actions }: Program, batches: readonly RanBatch[]): number {
+  let sum = 0;
+  for (const { changedBy } of batches) {
+    for (const name of changedBy) {
+      const action = actions.get(name);
+      if (action) sum += digests.getOrInsertComputed(action, () => crc32(String(action)));
+    }
+  }
+  return sum;
+}
