@@ -1,6 +1,6 @@
 import { runInNewContext } from "node:vm";
 import { afterEach, expect, it, vi } from "vitest";
-import { emitFailure, emitWarning } from "../src/emit-warning.ts";
+import { emitFailure, emitNodeFailure, emitWarning } from "../src/emit-warning.ts";
 import { type Logger, setLogger } from "../src/index.ts";
 
 afterEach(() => {
@@ -31,6 +31,28 @@ it("a logger gets the level, the code and the fields, and nothing is printed twi
   expect(logger.error.mock.calls).toEqual([[{ code: "QUORATE_B", err }, "second"]]);
   expect(logger.warn.mock.contexts).toEqual([logger]);
   expect(warned).not.toHaveBeenCalled();
+});
+
+it("users' text in a warning starts no line and controls no terminal, with or without a logger", () => {
+  const warned = processWarnings();
+  const logger = { warn: vi.fn<Logger["warn"]>(), error: vi.fn<Logger["warn"]>() };
+  emitWarning("QUORATE_A", "lobby\nFORGED\u001b[2J");
+  setLogger(logger);
+  emitWarning("QUORATE_A", "lobby\nFORGED\u001b[2J");
+  const escaped = String.raw`lobby\u000aFORGED\u001b[2J`;
+  expect([warned.mock.calls[0][0], logger.warn.mock.calls[0][1]]).toEqual([escaped, escaped]);
+});
+
+it.each([
+  [undefined, 1],
+  [7, 7],
+])("a node's failure turns the exit code %s into %s", (before, after) => {
+  processWarnings();
+  process.exitCode = before;
+  emitNodeFailure("the disk is full", {});
+  const { exitCode } = process;
+  process.exitCode = undefined;
+  expect(exitCode).toBe(after);
 });
 
 it("a logger that throws loses no warning, and does not disturb the caller", () => {

@@ -37,7 +37,7 @@ async function startInFakeTime(tls: TlsOptions): Promise<TcpTransport> {
 }
 
 describe("the expiry of a certificate", () => {
-  it("is announced daily for 30 days, and is no problem in explain() before it happens", async () => {
+  it("is announced daily for 30 days, and is a problem in explain() during that time", async () => {
     const node = await startInFakeTime(good);
     vi.advanceTimersByTime(335 * DAY_MS - 1);
     expect(warnings).toEqual([]);

@@ -132,12 +132,12 @@ export class Follower implements Role {
     }
   }
 
-  #heartbeat(from: string, { commitIndex, readRound, term }: Heartbeat): void {
+  #heartbeat(from: string, { commitIndex, readRound, asksLease, term }: Heartbeat): void {
     this.#commitAcknowledged(from, commitIndex);
     // A reply to a read round also grants a lease, unless the round is 0.
     if (this.#server.wouldForgetLease) readRound = 0;
     const { outbox, leasedMs } = this.#server;
-    const lease = leasedMs > 0 && { leaseMs: leasedMs };
+    const lease = asksLease && leasedMs > 0 && { leaseMs: Math.floor(leasedMs) };
     outbox.send(from, { type: "heartbeat-reply", term, readRound, ...lease });
   }
 

@@ -362,7 +362,14 @@ export class Leader implements Role {
     // A follower's log is known to match only up to its match index.
     const commitIndex = Math.min(this.#server.commitIndex, progress.matchIndex);
     progress.commitTold = commitIndex;
-    outbox.send(to, { type: "heartbeat", term, commitIndex, readRound: this.reads.number });
+    const asked = this.#server.options.readLeases && { asksLease: true as const };
+    outbox.send(to, {
+      type: "heartbeat",
+      term,
+      commitIndex,
+      readRound: this.reads.number,
+      ...asked,
+    });
   }
 
   /**

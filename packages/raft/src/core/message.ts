@@ -73,6 +73,8 @@ export interface Heartbeat {
   readonly term: number;
   readonly commitIndex: number;
   readonly readRound: number;
+  /** Set by a leader with `readLeases`. */
+  readonly asksLease?: true;
 }
 
 export interface HeartbeatReply {

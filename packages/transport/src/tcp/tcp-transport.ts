@@ -300,11 +300,14 @@ export class SocketTransport extends SessionTransport implements TcpTransport {
     const { credentials, reloadDoubt } = this.#identity;
     const { drain } = this.context;
     const own = credentials && this.#certificateProblem(credentials);
-    return [
-      ...(own === undefined
-        ? describeExpiry(this.nodeId, credentials?.required ?? [], Date.now())
-        : [`${this.nodeId} needs a valid certificate: ${own}`]),
+    const invalid = [
+      ...(own === undefined ? [] : [`${this.nodeId} needs a valid certificate: ${own}`]),
       ...(reloadDoubt === undefined ? [] : [reloadDoubt]),
+    ];
+    return [
+      ...(invalid.length > 0
+        ? invalid
+        : describeExpiry(this.nodeId, credentials?.required ?? [], Date.now())),
       ...[...this.#peers.values()].flatMap((peer) => peer.explain() ?? []),
       ...(this.#acceptor?.explain() ?? []),
       ...(drain.report === undefined ? [] : [drain.report]),

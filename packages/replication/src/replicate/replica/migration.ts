@@ -67,7 +67,15 @@ export async function migrate(
     );
     const { storeId, keys } = old;
     const shape = old.shape && migratedShape(program, result, old.shape);
-    return { storeId, keys, state: result, version: program.version, timers, declared: kept, shape };
+    return {
+      storeId,
+      keys,
+      state: result,
+      version: program.version,
+      timers,
+      declared: kept,
+      shape,
+    };
   } catch (cause) {
     const message = `cannot migrate the state from version ${version} to ${program.version}`;
     throw new ReplicationError("version-mismatch", `${message}: ${messageOf(cause)}`, { cause });

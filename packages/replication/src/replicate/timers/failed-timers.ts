@@ -47,7 +47,8 @@ export class FailedTimers {
   /** @param used Includes the size of these timers from now on. */
   constructor(stored: readonly ScheduledCall[], used: Size) {
     this.#used = used;
-    for (const { action, args, failure } of stored) if (failure) this.#add({ action, args, failure });
+    for (const { action, args, failure } of stored)
+      if (failure) this.#add({ action, args, failure });
   }
 
   get size(): number {
