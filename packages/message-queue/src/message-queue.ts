@@ -1,7 +1,7 @@
 import type { RaftNode } from "@quorate/raft";
 import type { StateMachine } from "@quorate/replication";
 import type { Member } from "@quorate/replication/member";
-import { CleanupStack, Listeners, tryToLog } from "@quorate/runtime/internal";
+import { CleanupStack, Listeners, emitNodeFailure } from "@quorate/runtime/internal";
 import { type FileSystem, systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options/internal";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
@@ -215,11 +215,8 @@ export class MessageQueue extends QueueClient {
     this.#link.close(`the node has stopped: ${error.message}`);
     // Raft stops immediately, so that another node can lead while the running jobs finish.
     void Promise.allSettled([this.raft.stop(), this.close()]);
-    if (this.#listeners.size === 0) {
-      const fields = { node: this.#broker.nodeId, err: error };
-      if (!tryToLog("error", "QUORATE_QUEUE_STOPPED", error.message, fields))
-        process.emitWarning(error);
-    }
+    if (this.#listeners.size === 0)
+      emitNodeFailure(error.message, { node: this.#broker.nodeId, err: error });
     this.#listeners.emit(error);
   }
 }

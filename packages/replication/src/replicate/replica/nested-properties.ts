@@ -26,7 +26,7 @@ export function missingPaths(program: Program, state: object, recorded: Shape | 
     return !field || field.isOpen || !field.kinds.includes("object");
   };
   const unrecorded = program.shape.keys().filter((key) => !recorded?.has(key));
-  return [...unrecorded.map(pathOf).filter((path) => path.length > 1 && isNew(path))];
+  return Array.from(unrecorded, pathOf).filter((path) => path.length > 1 && isNew(path));
 }
 
 /** Gives `state`, or a view of it, the initial values at these paths. */

@@ -57,14 +57,14 @@ export class FailedTimers {
 
   /** Returns their stored form, oldest first: timers that are never due. */
   stored(): ScheduledCall[] {
-    return [...this.#byName.values().flatMap(linksFrom)]
+    return Array.from(this.#byName.values().flatMap(linksFrom))
       .sort((a, b) => a.order - b.order)
       .map(({ call }, at) => ({ ...call, name: `\0failed/${at}`, atMs: Infinity }));
   }
 
   /** Returns the failed timers of this name, oldest first. */
   named(name: string): FailedCall[] {
-    return Array.from(linksFrom(this.#byName.get(name)), ({ call }) => call).reverse();
+    return Array.from(linksFrom(this.#byName.get(name)), ({ call }) => call).toReversed();
   }
 
   /** The name must have a failed timer. */
