@@ -50,7 +50,8 @@ export class JoinedStreams<K extends Key, Left, Right> {
     const both = this.#pipeline.operator<Side>("union", sides, (context, next) =>
       union(context, next, 2),
     );
-    const input = { ...both.output, exchange: { by: "key" as const, keyOf } };
+    const { keyType } = this.#left.input;
+    const input = { ...both.output, keyType, exchange: { by: "key" as const, keyOf } };
     return new JoinedWindows(
       new WindowedStream({ pipeline: this.#pipeline, input, keyOf, assigner }),
     );

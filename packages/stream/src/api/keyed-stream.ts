@@ -30,7 +30,7 @@ import { countEvictor } from "../core/windows/evictors.ts";
 import { countOrEndTrigger, countTrigger, everyCountTrigger } from "../core/windows/triggers.ts";
 import { BroadcastConnectedStreams, BroadcastStream } from "./broadcast-stream.ts";
 import { checkFunction } from "../base/check-function.ts";
-import { rejectingPromises, sameKeyType } from "../base/check-results.ts";
+import { KeyType, rejectingPromises } from "../base/check-results.ts";
 import { ConnectedKeyedStreams } from "./connected-streams.ts";
 import type { DataStream } from "./data-stream.ts";
 import type { GraphInput } from "../graph/graph.ts";
@@ -177,7 +177,7 @@ export class KeyedStream<K extends Key, T> {
     const keys = this.#joinKeys("join", right);
     return new JoinedStreams(
       this.#pipeline,
-      { input: this.#input, keyOf: keys.left },
+      { input: { ...this.#input, keyType: keys.type }, keyOf: keys.left },
       { input: right.#input, keyOf: keys.right },
     );
   }
@@ -279,7 +279,7 @@ export class KeyedStream<K extends Key, T> {
     if (rows) {
       return addRowJoin(
         this.#pipeline,
-        { input: this.#input, keyOf: keys.left, rows: rows.left },
+        { input: { ...this.#input, keyType: keys.type }, keyOf: keys.left, rows: rows.left },
         { input: right.#input, keyOf: keys.right, rows: rows.right },
         join,
         rows.skipUnchanged,
@@ -298,10 +298,10 @@ export class KeyedStream<K extends Key, T> {
   #coProcess<Right, Out>(
     right: KeyedStream<K, Right>,
     kind: string,
-    keys: CoKeys<K, T, Right>,
+    keys: CoKeys<K, T, Right> & { readonly type?: KeyType },
     factory: CoProcessFactory<K, T, Right, Out>,
   ): DataStream<Out> {
-    const inputs = [this.#input, right.#input];
+    const inputs = [{ ...this.#input, keyType: keys.type }, right.#input];
     return this.#pipeline.operator<Out>(
       kind,
       inputs,
@@ -309,10 +309,13 @@ export class KeyedStream<K extends Key, T> {
     );
   }
 
-  #joinKeys<Right>(kind: string, right: KeyedStream<K, Right>): CoKeys<K, T, Right> {
+  #joinKeys<Right>(
+    kind: string,
+    right: KeyedStream<K, Right>,
+  ): CoKeys<K, T, Right> & { readonly type: KeyType } {
     this.#checkOther(kind, right);
-    const checking = sameKeyType(kind, "keys");
-    return { left: checking(this.#keyOf), right: checking(right.#keyOf) };
+    const type = new KeyType(kind, "keys");
+    return { left: type.checking(this.#keyOf), right: type.checking(right.#keyOf), type };
   }
 
   #checkOther<Right>(method: string, other: KeyedStream<K, Right>): void {

@@ -11,7 +11,13 @@ import type { Sink, Source } from "../graph/connector.ts";
 import { DataStream } from "./data-stream.ts";
 import { type DeadLetterSink, withDeadLetters } from "../graph/dead-letters.ts";
 import { toMermaid } from "./explain.ts";
-import type { Graph, GraphInput, GraphNode, OperatorNode } from "../graph/graph.ts";
+import {
+  defaultKindOf,
+  type Graph,
+  type GraphInput,
+  type GraphNode,
+  type OperatorNode,
+} from "../graph/graph.ts";
 import type { PipelineMetrics } from "../run/metrics.ts";
 import { stagesOf } from "../graph/stages.ts";
 import { StreamError, validate } from "../base/stream-error.ts";
@@ -44,7 +50,8 @@ const FROM_RULES: OptionRules<FromOptions<unknown>> = {
  * Creates an empty pipeline. Nothing runs until you pass it to `runPipeline`.
  *
  * An operator's default ID is its kind and position, which changes when you edit the program. Call
- * `named` on each stateful operator, so that existing checkpoints still match it.
+ * `named` on each source and stateful operator. Otherwise a start after such an edit fails with
+ * `incompatible-state`, and the message has the names to write.
  *
  * @example
  * ```ts
@@ -141,7 +148,9 @@ export class Pipeline {
   /** @internal */
   add<Out>(node: Unnamed<GraphNode>): DataStream<Out> {
     const at = this.#nodes.length;
-    this.#nodes.push({ ...node, id: `${node.kind}-${at}` });
+    const id = `${node.kind}-${at}`;
+    const isTaken = this.#nodes.some((other) => other.id === id);
+    this.#nodes.push({ ...node, id: isTaken ? `${id}+` : id, hasDefaultId: true });
     return new DataStream(this, { from: at });
   }
 
@@ -203,11 +212,21 @@ export class Pipeline {
 
   /** @internal */
   rename(at: number, id: string): void {
-    if (this.#nodes.some((node, other) => node.id === id && other !== at)) {
+    const otherAt = this.#nodes.findIndex((node, other) => node.id === id && other !== at);
+    const other = this.#nodes[otherAt];
+    if (other && !other.hasDefaultId) {
       throw new StreamError("invalid-graph", `two operators are named ${id}`);
     }
-    this.#nodes[at] = { ...(this.#nodes[at] as GraphNode), id };
-    for (const [label, stage] of stagesOf(this.#nodes, at)) this.rename(stage, `${id} (${label})`);
+    // The name may be the default ID from an earlier program, which another node has by now.
+    if (other) this.#nodes[otherAt] = { ...other, id: `${id}+` };
+    const node = this.#nodes[at] as GraphNode;
+    this.#nodes[at] = { ...node, id, hasDefaultId: false };
+    // Under such a name, the stages need their earlier default IDs too.
+    const shift = defaultKindOf(id) === node.kind && parseInt(id.slice(node.kind.length + 1)) - at;
+    for (const [label, stage] of stagesOf(this.#nodes, at)) {
+      const { kind } = this.#nodes[stage] as GraphNode;
+      this.rename(stage, shift === false ? `${id} (${label})` : `${kind}-${stage + shift}`);
+    }
   }
 
   #withDeadLetters(nodes: Graph): Graph {

@@ -16,7 +16,7 @@ import type { DataStream } from "./data-stream.ts";
 import type { GraphInput } from "../graph/graph.ts";
 import type { Pipeline } from "./pipeline.ts";
 import type { StagedNode } from "../graph/stages.ts";
-import { rejectingPromises, sameKeyType } from "../base/check-results.ts";
+import { KeyType, rejectingPromises } from "../base/check-results.ts";
 
 interface Side<T> {
   readonly input: GraphInput;
@@ -48,7 +48,7 @@ export function addRowJoin<Left, Right, Out>(
   const keys = { left: joinKeyOf, right: joinKeyOf };
   const { output: pairs } = pipeline.operator<PairUpdate<Out>>(
     "tableJoin",
-    [keyed(lefts, joinKeyOf), keyed(rights, joinKeyOf)],
+    [{ ...keyed(lefts, joinKeyOf), keyType: left.input.keyType }, keyed(rights, joinKeyOf)],
     (context, next) => new CoProcessOperator(context, next, keys, pairing).inputs.channels,
   );
   const results: Omit<StagedNode, "id"> = {
@@ -62,7 +62,8 @@ export function addRowJoin<Left, Right, Out>(
 }
 
 function addRouting<T>(pipeline: Pipeline, { input, keyOf, rows }: Side<T>): GraphInput {
-  const idOf = sameKeyType("tableJoin", "IDs on one side")(rows.idOf);
+  const keyType = new KeyType("tableJoin", "IDs on one side");
+  const idOf = keyType.checking(rows.idOf);
   const { isDeleted, isTruncated } = rows;
   const side: TableRows<T> = {
     idOf,
@@ -73,6 +74,7 @@ function addRouting<T>(pipeline: Pipeline, { input, keyOf, rows }: Side<T>): Gra
   };
   const byId: GraphInput = {
     ...input,
+    keyType,
     exchange: { by: "key", keyOf: idOf, isForAllKeys: isTruncated },
   };
   return pipeline.operator<RowUpdate<T>>("tableJoinRows", [byId], (context, next) => [

@@ -36,26 +36,34 @@ function isConfusable(key: unknown): boolean {
 }
 
 /**
- * Returns a wrapper for key functions, whose keys must then all have one type. The string "7" from
- * a CSV file never matches the number 7 from a JSON file. A word, such as the placeholder in
- * `userId ?? "anonymous"`, is allowed next to any type.
- *
- * @param keys Describes the keys in the error.
+ * Checks that all keys of a join have one type. The string "7" from a CSV file never matches the
+ * number 7 from a JSON file. A word, such as the placeholder in `userId ?? "anonymous"`, is allowed
+ * next to any type.
  */
-export function sameKeyType(
-  name: string,
-  keys: string,
-): <T, K>(keyOf: (value: T) => K) => (value: T) => K {
-  let firstType: string | undefined;
-  return (keyOf) => (value) => {
-    const key = keyOf(value);
-    if (typeof key === firstType || !isConfusable(key)) return key;
-    if (firstType === undefined) firstType = typeof key;
-    else
+export class KeyType {
+  /** The type of the keys so far, including those of earlier runs. */
+  seen: string | undefined;
+  readonly #name: string;
+  readonly #keys: string;
+
+  /** @param keys Describes the keys in the error. */
+  constructor(name: string, keys: string) {
+    this.#name = name;
+    this.#keys = keys;
+  }
+
+  /** Wraps a key function, to check each of its results. */
+  checking<T, K>(keyOf: (value: T) => K): (value: T) => K {
+    return (value) => {
+      const key = keyOf(value);
+      if (typeof key === this.seen || !isConfusable(key)) return key;
+      this.seen ??= typeof key;
+      if (typeof key === this.seen) return key;
       throw programError(
-        name,
-        `it has ${firstType} and ${typeof key} ${keys}, which never match; convert them, for example with String(key)`,
+        this.#name,
+        `it has ${this.seen} and ${typeof key} ${this.#keys}, which never match; convert them all to ${this.seen}. ` +
+          "To change the type, rename the join and list its old ID in allowDropped",
       );
-    return key;
-  };
+    };
+  }
 }

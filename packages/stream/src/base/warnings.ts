@@ -42,6 +42,15 @@ export function warnFutureTime(id: string, watermarkMs: number, maxAheadMs: numb
   );
 }
 
+export function warnOpenWindows(id: string, keys: number): void {
+  emitWarning(
+    "QUORATE_STREAM_OPEN_WINDOWS",
+    `the input has ended, and ${id} keeps the windows of ${keys} ${keys === 1 ? "key" : "keys"} open ` +
+      "for the next run. Set closeWindowsAtEnd to true to emit them, or to false if a run follows",
+    { operator: id, keys },
+  );
+}
+
 /** Formats a time as a UTC date, or as a number if no date can represent it. */
 export function describeTime(ms: number): string {
   return new Date(ms).toJSON() ?? String(ms);

@@ -88,6 +88,13 @@ export interface Source<T> {
    */
   checkSetup?(context: SourceContext): Promise<void>;
   /**
+   * Returns the number of records that were taken in this thread, are in no checkpoint, and cannot
+   * be read again.
+   *
+   * @internal
+   */
+  unsavedRecords?(): number;
+  /**
    * Releases an input that outlives restarts. Called when the run has ended, with any outcome.
    *
    * @internal
@@ -102,6 +109,14 @@ export type SourceReader<T> = (Iterable<Batch<T>> | AsyncIterable<Batch<T>>) & {
    * commit offsets or acknowledge messages.
    */
   checkpointed?(positions: ReadonlyMap<string, unknown>): void | Promise<void>;
+  /**
+   * Called with the current positions when the run stops. A reader that has taken input which
+   * cannot be read again returns true, takes no more, and ends after it has yielded that input.
+   * The last checkpoint waits for this end, which does not count as the end of the input.
+   *
+   * @internal
+   */
+  drain?(positions: ReadonlyMap<string, unknown>): boolean;
   /** Bytes that the server currently retains for this reader. The run reports them as a metric. */
   readonly retainedBytes?: number | undefined;
 };

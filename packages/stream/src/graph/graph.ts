@@ -1,3 +1,4 @@
+import type { KeyType } from "../base/check-results.ts";
 import type { Channel } from "../core/channels/channel.ts";
 import type { ErrorPolicy } from "../core/channels/error-policy.ts";
 import type { Exchange } from "../core/exchange/exchange-output.ts";
@@ -17,11 +18,15 @@ export interface GraphInput {
    * operator. Without it, a record stays in its subtask.
    */
   readonly exchange?: Exchange;
+  /** On the first input of a join, the type of its keys, which checkpoints store. */
+  readonly keyType?: KeyType | undefined;
 }
 
 interface BaseNode {
   /** Identifies the node in checkpoints, metrics and errors. */
   readonly id: string;
+  /** True if the ID was generated from the kind and position, which an edit can change. */
+  readonly hasDefaultId?: boolean;
   /** The type of the node, such as `map` or `window`. */
   readonly kind: string;
   readonly inputs: readonly GraphInput[];
@@ -55,6 +60,11 @@ export interface SinkNode extends BaseNode {
 }
 
 export type GraphNode = SourceNode | OperatorNode | SinkNode;
+
+/** Returns the kind of node that an ID of the generated form belongs to. */
+export function defaultKindOf(id: string): string | undefined {
+  return /^([a-zA-Z]+)-\d+\+?$/.exec(id)?.[1];
+}
 
 /** Whether a node runs a process function of the user, which has its own state and timestamps. */
 export function isUserFunction({ kind }: GraphNode): boolean {

@@ -16,6 +16,9 @@ import { Outputs, type Reader } from "../core/channels/outputs.ts";
 import { SinkBuffer } from "../core/channels/sink-buffer.ts";
 import { SourceInput } from "../core/sources/source-input.ts";
 import type { LayerPieces, OperatorLayer } from "../core/state/layer.ts";
+import { factsOf } from "./program-facts.ts";
+import { MISSING_TIME, TimestampCheck } from "../core/time/timestamp-check.ts";
+import { type UntimedPaths, untimedPaths } from "../graph/untimed-paths.ts";
 import { gateId, layersOf } from "./restored-layers.ts";
 import type { Filling, PagedRows } from "../core/state/row-store.ts";
 import type { OpenState } from "../core/state/state-backend.ts";
@@ -71,6 +74,8 @@ export class JobParts {
   /** Number of chain ends: sinks, exchange outputs and operators that nothing reads. */
   ends = 0;
   readonly #graph: Graph;
+  readonly #program: Graph;
+  readonly #untimed: UntimedPaths;
   readonly #options: JobOptions;
   readonly #hooks: JobHooks;
   readonly #wiring: Wiring;
@@ -84,6 +89,8 @@ export class JobParts {
 
   constructor(graph: Graph, options: JobOptions, hooks: JobHooks) {
     this.#graph = graph;
+    this.#program = options.program ?? graph;
+    this.#untimed = untimedPaths(this.#program);
     this.#options = options;
     this.#hooks = hooks;
     const { isObserved = false, onError = "fail" } = options;
@@ -165,10 +172,11 @@ export class JobParts {
   ): SourceInput<unknown> {
     const context = this.#contextOf(node.id, at, outputs);
     const counter = this.counters.get(node.id) as OperatorCounter;
+    const marking = this.#untimed.marked.has(node.id) && { timestampOf: () => MISSING_TIME };
     const source = new SourceInput<unknown>(
       context,
       outputs.main,
-      node.watermarks as never,
+      (marking ? { ...node.watermarks, ...marking } : node.watermarks) as never,
       new Horizon(node.id, this.#maxAheadMs(node), this.time),
       this.#onError(node, context),
       ({ invalid = 0, skipped = 0, reason }) => {
@@ -198,11 +206,13 @@ export class JobParts {
     outputs: Outputs,
   ): readonly Channel<unknown>[] {
     const context = this.#contextOf(node.id, at, outputs);
-    const inputs = node.create(context, outputs.main) as readonly Channel<unknown>[];
+    let inputs = node.create(context, outputs.main) as readonly Channel<unknown>[];
     if (inputs[0] instanceof Operator) this.#rejectStored(node.id);
     inputs.forEach((input, number) => {
       if (input instanceof Port) input.backpressure = this.#wiring.backpressureOnInput(at, number);
     });
+    if (this.#untimed.checked.has(node.id))
+      inputs = inputs.map((input) => new TimestampCheck(node.id, input));
     if (!this.#wrapsInputs) return inputs;
     const handler = this.#onError(node, context);
     const onTimerError = (error: unknown): never => {
@@ -228,13 +238,16 @@ export class JobParts {
     throw new StreamError("incompatible-state", message);
   }
 
-  /** A source that ends next to an endless one would otherwise hold the windows back forever. */
+  /**
+   * A source that ends next to an endless one would otherwise hold the windows back forever, and
+   * nothing but the end closes a window without event time.
+   */
   #closesWindows(at: number): boolean {
     const { closeWindowsAtEnd, hasDurableCheckpoints } = this.#options;
     const endless = this.#graph.map((node) => node.role === "source" && node.source.isEndless);
-    return (
-      closeWindowsAtEnd ?? (!hasDurableCheckpoints || (!endless[at] && endless.includes(true)))
-    );
+    const isBesideEndless = !endless[at] && endless.includes(true);
+    const isOnlyEnd = this.#untimed.closing.has((this.#graph[at] as GraphNode).id);
+    return closeWindowsAtEnd ?? (!hasDurableCheckpoints || isBesideEndless || isOnlyEnd);
   }
 
   #onError({ id, onError }: GraphNode, context: OperatorContext): OnRecordError {
@@ -261,7 +274,8 @@ export class JobParts {
     const state = this.#state;
     const context: OperatorContext = {
       ...this.#checkpointContextOf(id),
-      isNamed: id !== `${this.#graph[at]?.kind}-${at}`,
+      isNamed: !this.#graph[at]?.hasDefaultId,
+      facts: id === this.#program[0]?.id ? factsOf(this.#program) : undefined,
       isUserFunction: isUserFunction(this.#graph[at] as GraphNode),
       ...(pieces && { pieces }),
       isLogged,

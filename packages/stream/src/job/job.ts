@@ -31,6 +31,8 @@ export interface JobOptions {
   readonly clock?: Pick<Clock, "now">;
   /** The layers of the checkpoint to resume from, oldest first. */
   readonly restored?: readonly StoredLayer[];
+  /** The graph as the program built it, if nodes were inserted. @default the job's graph */
+  readonly program?: Graph;
   /** See `RunOptions.allowDropped`. @default none */
   readonly allowDropped?: readonly string[];
   /** See `RunOptions.closeWindowsAtEnd`. */

@@ -1,4 +1,4 @@
-import type { Graph } from "../graph/graph.ts";
+import { defaultKindOf, type Graph } from "../graph/graph.ts";
 import { StreamError } from "../base/stream-error.ts";
 import { subtaskOfGroup } from "../core/state/key-groups.ts";
 import type { StoredLayer, StoredOperatorLayer } from "../core/state/layer.ts";
@@ -29,6 +29,8 @@ export function checkFits(
     for (const id of operators.keys()) {
       const name = nameOf(id);
       if (ids.has(id) || ids.has(name) || allowDropped.includes(name)) continue;
+      // A union stores only watermarks, and the one inside a window join cannot be named.
+      if (defaultKindOf(name) === "union") continue;
       const added = graph.find((node) => node.role === "source" && !operators.has(node.id));
       const ofSource = added
         ? `. If it is the source that is now named ${added.id}, keep its old name: with allowDropped, ` +
@@ -36,7 +38,7 @@ export function checkFits(
         : "";
       throw new StreamError(
         "incompatible-state",
-        `the checkpoint has an operator ${name} that is not in the pipeline; give an operator that name, or discard its state with allowDropped${ofSource}`,
+        `the checkpoint has an operator ${name} that is not in the pipeline; write .named(${JSON.stringify(name)}) after that source or operator, or discard its state with allowDropped${ofSource}`,
       );
     }
   }

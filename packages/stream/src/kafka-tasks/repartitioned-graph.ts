@@ -68,7 +68,7 @@ export function repartitioned(
       senders.push({ from, tag: SENT.name });
       return { from };
     });
-    newIndexes.push(nodes.push({ ...withContext(node, at), inputs }) - 1);
+    newIndexes.push(nodes.push({ ...node, inputs }) - 1);
   }
   if (senders.length === 0) return nodes;
   // One sink for all edges keeps their reports in order.
@@ -108,18 +108,5 @@ function repartitionNode(
     id,
     inputs: [input, { from: 0 }],
     create: (context, next) => new Repartition(context, next, options).channels,
-  };
-}
-
-/**
- * Sets `isNamed` from the node's original index. A job takes an ID of the form `KIND-INDEX` for a
- * generated one, and the inserted nodes change that index.
- */
-function withContext(node: GraphNode, originalIndex: number): GraphNode {
-  if (node.role !== "operator") return node;
-  const isNamed = node.id !== `${node.kind}-${originalIndex}`;
-  return {
-    ...node,
-    create: (context, next) => node.create({ ...context, isNamed }, next),
   };
 }

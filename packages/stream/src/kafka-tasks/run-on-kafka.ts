@@ -1,5 +1,4 @@
 import type { Clock } from "@quorate/runtime";
-import { emitWarning } from "@quorate/runtime/internal";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import type { StateBackend } from "../core/state/state-backend.ts";
 import type { Graph } from "../graph/graph.ts";
@@ -174,8 +173,8 @@ async function prepareApplication(
     const marker = changelogMarker(await client.topicId(changelog));
     const stored = await lastCommit(client, changelog, 0);
     if (stored.size === 0) await checkFirstStart(client, application, marker, topics);
-    const local = localOperators(graph, planTasks(graph, counts, tasks, perPartition), stored);
-    const plan = planTasks(graph, counts, tasks, [...perPartition, ...local]);
+    const plan = planTasks(graph, counts, tasks, perPartition);
+    checkPerPartition(graph, plan, stored);
     await checkPartitionCounts(client, plan.watchedTopics, "cached");
     if (plan.edges.size > 0) await createInternalTopic(settings, "repartition", tasks, replicas);
     return { plan, changelog, marker, repartition: `${application}-repartition` };
@@ -184,36 +183,30 @@ async function prepareApplication(
   }
 }
 
-/**
- * Compares the plan with the stored state, and returns the operators that must stay per partition:
- * those whose state was stored while each task received only its own partition of a broadcast. The
- * producers may write each record to all partitions, and repartitioning would then repeat it.
- *
- * @throws {StreamError} `incompatible-state` if `perPartition` has changed for stored state
- */
-function localOperators(
+/** @throws {StreamError} `incompatible-state` if `perPartition` has changed for stored state */
+function checkPerPartition(
   graph: Graph,
   { edges }: TaskPlan,
   stored: ReadonlyMap<string, unknown>,
-): readonly string[] {
-  return graph.flatMap(({ id, inputs }) => {
+): void {
+  for (const { id, inputs } of graph) {
     const changed = inputs.filter((_, input) => {
       return stored.has(id) && edges.has(edgeId(id, input)) !== stored.has(edgeId(id, input));
     });
     const wasLocal = !stored.has(edgeId(id, 0));
     const name = JSON.stringify(id);
+    // The producers may write each record to all partitions, which repartitioning would repeat.
     if (wasLocal && changed.some(({ exchange }) => exchange?.by === "broadcast")) {
       const message =
-        `each task of operator ${id} receives only one partition of its broadcast stream, as it ` +
-        `did when its state was stored. If that is intended, set perPartition: [${name}]`;
-      emitWarning("QUORATE_KAFKA_BROADCAST", message, { operator: id });
-      return [id];
+        `the state of operator ${id} was stored while each task received only one partition of its ` +
+        `broadcast stream. Set perPartition: [${name}], or use a new application name`;
+      throw new StreamError("incompatible-state", message);
     }
     // Without a repartition topic so far, a handover moves the state.
-    if (changed.length === 0 || !stored.has(RECEIVED_ID)) return [];
+    if (changed.length === 0 || !stored.has(RECEIVED_ID)) continue;
     const message =
       `the state of operator ${id} was stored ${wasLocal ? "with" : "without"} ${name} in ` +
       "perPartition, or with other inputs. Undo that change, or use a new application name";
     throw new StreamError("incompatible-state", message);
-  });
+  }
 }

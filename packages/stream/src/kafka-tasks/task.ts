@@ -170,6 +170,7 @@ export class Task {
     return new Subtask(repartitioned(this.#graph(), plan.edges, this.#link, restored), {
       allowDropped: [...allowDropped, ...this.#options.allowDropped],
       ...(plan.edges.size > 0 && { alignment: this.#link.alignment }),
+      program: this.#options.graph,
       codec: rowCodec,
       keyGroups: KEY_GROUPS,
       isLogged: true,

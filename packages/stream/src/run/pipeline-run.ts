@@ -9,7 +9,7 @@ import type { StoredLayer } from "../core/state/layer.ts";
 import { checkFileLoops } from "../graph/file-loops.ts";
 import type { Graph } from "../graph/graph.ts";
 import { StreamError, validate } from "../base/stream-error.ts";
-import { warnLateRejection } from "../base/warnings.ts";
+import { warnLateRejection, warnOpenWindows } from "../base/warnings.ts";
 import { Attempt, type AttemptEnd, type SubtaskFactory } from "./attempt.ts";
 import type { CheckpointLedger } from "./checkpointing.ts";
 import { DropReporter } from "./drop-reporter.ts";
@@ -94,7 +94,8 @@ export class PipelineRun implements AsyncDisposable {
 
   /**
    * Stops reading, takes and commits a last checkpoint, and ends the run. Open windows stay open,
-   * and the next run resumes from that checkpoint. Returns the same result as `done`.
+   * and the next run resumes from that checkpoint. Returns the same result as `done`. Records that
+   * a source has taken and cannot read again are processed first.
    *
    * No checkpoint is possible while a source reads a table snapshot. The run then ends as
    * `cancelled`, and the next one repeats the snapshot. With a `target`, it waits for the snapshot.
@@ -229,6 +230,7 @@ export class PipelineRun implements AsyncDisposable {
       if (end === "cancelled") return end;
       this.#stopTimer?.cancel();
       this.#finalMetrics = await attempt.metrics();
+      if (end === "finished") this.#warnOfOpenWindows();
       return end;
     } catch (error) {
       return { error, isAtStart };
@@ -241,6 +243,18 @@ export class PipelineRun implements AsyncDisposable {
         this.#failures = 0;
         this.#mustVerify = false;
       }
+    }
+  }
+
+  #warnOfOpenWindows(): void {
+    if (this.#options.closeWindowsAtEnd !== undefined) return;
+    for (const node of this.#graph) {
+      if (node.role !== "operator" || node.kind !== "window" || !node.usesEventTime) continue;
+      const rows = this.#finalMetrics.map(
+        ({ operators }) => operators.get(node.id)?.state.rows ?? 0,
+      );
+      const keys = rows.reduce((sum, count) => sum + count, 0);
+      if (keys > 0) warnOpenWindows(node.id, keys);
     }
   }
 
@@ -322,9 +336,15 @@ export class PipelineRun implements AsyncDisposable {
     const { clock, stopTimeoutMs } = this.#options;
     if (stopTimeoutMs === Infinity) return;
     this.#stopTimer = clock.setTimer(stopTimeoutMs, () => {
+      const losses = this.#graph.map((node) => {
+        const count = node.role === "source" ? (node.source.unsavedRecords?.() ?? 0) : 0;
+        return count > 0
+          ? `. ${count} records of ${node.id} are not in it, and cannot be read again`
+          : "";
+      });
       const message =
         `stop() could not commit a last checkpoint within ${stopTimeoutMs} ms (stopTimeoutMs); ` +
-        "the next run resumes from the last stored checkpoint";
+        `the next run resumes from the last stored checkpoint${losses.join("")}`;
       this.#fail(new StreamError("timeout", message));
     });
   }

@@ -12,6 +12,8 @@ export class Reading {
   readonly id: string;
   readonly input: SourceInput<unknown>;
   isDone = false;
+  /** Set once the reader has agreed to `drain`. */
+  isDraining = false;
   readonly #reader: SourceReader<unknown>;
   readonly #batches: Iterator<Batch<unknown>> | AsyncIterator<Batch<unknown>>;
   readonly #onReady: () => void;
@@ -52,6 +54,16 @@ export class Reading {
     // An asynchronous source reads its next batch while this one is processed.
     else if (ready && this.#isAsync) this.#read();
     return ready;
+  }
+
+  /** Whether the reader may have input that cannot be read again. */
+  get canDrain(): boolean {
+    return this.#reader.drain !== undefined;
+  }
+
+  /** See `SourceReader.drain`. */
+  drain(): void {
+    this.isDraining = this.#reader.drain?.(this.input.positions) ?? false;
   }
 
   /** @throws {StreamError} `source-failed` */

@@ -51,7 +51,8 @@ export interface RunOptions {
    *
    * Closing also fires all event-time timers. If a later run with the same checkpoints reads a
    * record for a closed window or join, that record fails with `invalid-record`. By default, a
-   * source that ends next to one that `isEndless` stops holding windows back in either case.
+   * source that ends next to one that `isEndless` stops holding windows back in either case,
+   * and the end always closes a window whose sources have `noEventTime()`.
    *
    * @default true with checkpoints in memory, otherwise false
    */

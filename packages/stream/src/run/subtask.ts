@@ -4,6 +4,7 @@ import type { CheckpointLayer } from "../core/state/layer.ts";
 import type { Graph } from "../graph/graph.ts";
 import { Job, type JobOptions } from "../job/job.ts";
 import type { DroppedByOperator } from "../job/dropped-records.ts";
+import { matchState } from "../job/program-facts.ts";
 import { PauseWatch } from "./pause-watch.ts";
 import { Reading } from "./reading.ts";
 import { SourceProgress } from "./source-progress.ts";
@@ -28,6 +29,8 @@ interface Barrier {
   readonly isFinal: boolean;
   /** Processing time from which the checkpoint may store unprocessed records. */
   readonly overdueAtMs: number;
+  /** Whether all records must be processed first, because nothing would bring them back. */
+  readonly awaitsRecords: boolean;
   isSent: boolean;
 }
 
@@ -85,7 +88,8 @@ export class Subtask {
     this.#graph = graph;
     this.#options = options;
     this.#createdAtMs = options.clock?.now() ?? 0;
-    this.job = new Job(graph, options);
+    const restored = matchState(options.program ?? graph, options.restored ?? [], options.codec);
+    this.job = new Job(graph, { ...options, restored });
     const { maxDriftMs = Infinity, alignment } = options;
     this.#pacing = new SourcePacing(graph, this.job.sources, maxDriftMs, alignment);
     this.#progress = new SourceProgress(graph, this.job, alignment);
@@ -179,7 +183,14 @@ export class Subtask {
   barrier(id: number, isFinal: boolean): void {
     if (id <= this.#lastBarrier) return;
     this.#lastBarrier = id;
-    this.#barrier = { id, isFinal, overdueAtMs: this.job.nowMs + BARRIER_WAIT_MS, isSent: false };
+    if (isFinal) for (const reading of this.#readings) reading.drain();
+    // A reader that has ended is not asked. It may be draining in another subtask.
+    const isDrained = ({ isDraining, isDone, canDrain }: Reading): boolean =>
+      isDraining || (isDone && canDrain);
+    const awaitsRecords =
+      isFinal && !this.#options.hasDurableCheckpoints && this.#opened.some(isDrained);
+    const overdueAtMs = awaitsRecords ? Infinity : this.job.nowMs + BARRIER_WAIT_MS;
+    this.#barrier = { id, isFinal, overdueAtMs, awaitsRecords, isSent: false };
   }
 
   /** Whether a source is at a position that cannot be resumed. A barrier waits, and reading continues. */
@@ -227,7 +238,8 @@ export class Subtask {
   /** Sends the requested barrier. Returns false if there is none or it has to wait. */
   sendBarrier(): boolean {
     const barrier = this.#barrier;
-    if (!barrier || barrier.isSent) return false;
+    if (!barrier || barrier.isSent || this.#isDraining) return false;
+    if (barrier.awaitsRecords && this.job.isDeferring) return false;
     if (!this.job.canCheckpoint(this.#isOverdue ? this.#survivesCodec : undefined)) return false;
     barrier.isSent = true;
     this.#isStopped ||= barrier.isFinal;
@@ -240,12 +252,15 @@ export class Subtask {
   /** Pushes one batch from the next source that is ready. Returns false if none is. */
   read(): boolean {
     this.#pacing.update();
-    if (this.#isStopped || this.#isBarrierDue || this.job.isInBatch) return false;
+    if (this.#isStopped || this.job.isInBatch) return false;
+    if (this.#isDraining && this.#readTaken()) return true;
+    if (this.#isBarrierDue) return false;
     if (this.#progress.update()) return true;
     for (let turn = this.#readings.length; turn > 0; turn--) {
       const reading = this.#readings.shift() as Reading;
       const { input } = reading;
-      const next = input.isReady && !input.isAhead ? reading.take() : undefined;
+      const mayRead = input.isReady && !input.isAhead && !reading.isDraining;
+      const next = mayRead ? reading.take() : undefined;
       if (next?.done) {
         this.job.end(input);
         return true;
@@ -254,6 +269,17 @@ export class Subtask {
       if (!next) continue;
       this.job.push(input, next.value);
       return true;
+    }
+    return false;
+  }
+
+  /** Pushes one batch of a draining source. Returns false if none has one ready. */
+  #readTaken(): boolean {
+    for (const reading of this.#readings) {
+      const { input, isDraining, isDone } = reading;
+      const next = isDraining && !isDone && input.isReady ? reading.take() : undefined;
+      if (next && !next.done) this.job.push(input, next.value);
+      if (next) return true;
     }
     return false;
   }
@@ -345,6 +371,10 @@ export class Subtask {
       return false;
     }
   };
+
+  get #isDraining(): boolean {
+    return this.#readings.some(({ isDraining, isDone }) => isDraining && !isDone);
+  }
 
   get #isBarrierDue(): boolean {
     return this.#barrier !== undefined && !this.#barrier.isSent && !this.defersCheckpoints;

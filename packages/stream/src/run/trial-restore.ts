@@ -1,6 +1,7 @@
 import type { StoredCheckpoint } from "../checkpoint/checkpoint.ts";
 import { readLayer } from "../checkpoint/read-layers.ts";
 import type { StoredLayer, StoredOperatorLayer } from "../core/state/layer.ts";
+import { matchState } from "../job/program-facts.ts";
 import { checkFits } from "../job/restored-layers.ts";
 import type { Graph } from "../graph/graph.ts";
 import { Job } from "../job/job.ts";
@@ -23,7 +24,7 @@ export async function trialRestore(
   let restored: readonly StoredLayer[];
   try {
     const layers = (await peek())?.layers ?? [];
-    checkFits(graph, layers, allowDropped);
+    checkFits(graph, matchState(graph, layers, codec), allowDropped);
     restored = await readSample(graph, layers);
   } catch (error) {
     // The other run may have just deleted a file. The real restore handles corruption.

@@ -600,15 +600,12 @@ describe("a broadcast stream", () => {
     await expect.poll(app.committed, WAIT).toEqual(["rule", "rule", "second", "second"]);
   });
 
-  it("stays per partition, with a warning, if the operator has state from such a run", async () => {
+  it("must stay per partition if the operator has state from such a run", async () => {
     const app = await withRules(await topicOf([rule], [rule]));
-    const message = /^each task of operator rules receives only one partition/;
     const allowed = await app.start({ perPartition: ["rules"] });
     await expect.poll(app.committed, WAIT).toEqual(["rule", "rule"]);
     await allowed.stop();
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    await app.start();
-    expect(warn).toHaveBeenCalledWith(expect.stringMatching(message), expect.anything());
+    await expect(app.start()).rejects.toThrow('Set perPartition: ["rules"]');
   });
 });
 

@@ -39,6 +39,12 @@ export function startPosition<P>(
   return position;
 }
 
+/** Whether the server can send everything after a position again. */
+export function canResume(position: unknown): boolean {
+  const { after, unmarked } = (position ?? {}) as Partial<ResumePosition>;
+  return after !== undefined && unmarked === 0;
+}
+
 /**
  * Checks that a connection at this position continues without a gap.
  *

@@ -14,6 +14,7 @@ import {
   type ReconnectOptions,
 } from "../reconnect/reconnection.ts";
 import {
+  canResume,
   checkNothingLost,
   LOSS_RULES,
   type LossOptions,
@@ -21,6 +22,7 @@ import {
   startPosition,
 } from "../reconnect/resume-position.ts";
 import { connect, type ConnectionOptions, eventsOf, type Received } from "./connection.ts";
+import { drainingReader } from "../shared/draining.ts";
 import { clockOf } from "../shared/dependencies.ts";
 
 /** An event as the server sent it. */
@@ -112,9 +114,9 @@ export function sseSource<T>(
   const placeOf = ({ id }: SseEvent): string => `${name}, event ${id ?? "without an ID"}`;
   let hasRead = false;
 
-  async function* batches(context: SourceContext): AsyncGenerator<Batch<T>> {
-    const { subtask, signal } = context;
-    if (subtask !== 0) return;
+  async function* batches(context: SourceContext, draining: AbortSignal): AsyncGenerator<Batch<T>> {
+    if (context.subtask !== 0) return;
+    const signal = AbortSignal.any([context.signal, draining]);
     let position = startPosition("sseSource", context, from);
     const reconnection = new Reconnection(checked, clock, signal);
     const invalid = new InvalidRecords(checked.onInvalid);
@@ -164,7 +166,10 @@ export function sseSource<T>(
       if (!signal.aborted) checkNothingLost(name, position, hasRead, checked);
     }
   }
-  return { isEndless: true, open: (context) => batches(context) };
+  return {
+    isEndless: true,
+    open: (context) => drainingReader((draining) => batches(context, draining), canResume),
+  };
 }
 
 function positionAfter(

@@ -16,6 +16,10 @@ export class ChunkQueue<C> {
     this.#maxChunks = maxChunks;
   }
 
+  get queued(): readonly C[] {
+    return this.#chunks;
+  }
+
   /** Reads the stream as fast as chunks are taken. Never rejects; `take` throws a read error. */
   async fill(chunks: AsyncIterable<C> | Iterable<C>): Promise<void> {
     try {

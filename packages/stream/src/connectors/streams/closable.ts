@@ -1,15 +1,23 @@
 import { Readable } from "node:stream";
+import type { Intake } from "./intake.ts";
 
 /** A stream or an iterable. */
 export type Chunks<C> = AsyncIterable<C> | Iterable<C>;
 
+/** Time that a stopping run waits for a value that an iterator may be about to yield. */
+const GRACE_MS = 250;
+
 /**
- * Wraps `input`, so that `signal` closes an iteration that has started. `return()` alone would wait
+ * Wraps `input`, so that `intake` takes its values, and `signal` closes an iteration that has started. `return()` alone would wait
  * for a pending read of a stream, which may never end.
  */
-export function closedBy<Input extends Chunks<unknown>>(signal: AbortSignal, input: Input): Input {
+export function closedBy<Input extends Chunks<unknown>>(
+  signal: AbortSignal,
+  intake: Intake,
+  input: Input,
+): Input {
   const kind = Symbol.asyncIterator in Object(input) ? Symbol.asyncIterator : Symbol.iterator;
-  const iterate = (): AsyncIterator<unknown> => {
+  const iterate = (): object => {
     const reader = input instanceof ReadableStream ? input.getReader() : undefined;
     const iterator: AsyncIterator<unknown> = reader ? valuesOf(reader) : Object(input)[kind]();
     const close = async (): Promise<void> => {
@@ -18,7 +26,9 @@ export function closedBy<Input extends Chunks<unknown>>(signal: AbortSignal, inp
     };
     // The run has ended, so an error has no effect on its result.
     signal.addEventListener("abort", () => void close().catch(() => {}));
-    return iterator;
+    // A pending read of a stream has taken nothing.
+    const graceMs = reader || input instanceof Readable ? 0 : GRACE_MS;
+    return { next: () => intake.next(iterator, graceMs), return: iterator.return?.bind(iterator) };
   };
   return { [kind]: iterate } as unknown as Input;
 }

@@ -15,6 +15,7 @@ import {
 import { encodeAll, strictString } from "../shared/encoding.ts";
 import { chunksSink } from "./sinks.ts";
 import { closedBy } from "./closable.ts";
+import type { Intake } from "./intake.ts";
 import {
   type Decoded,
   STREAM_SOURCE_RULES,
@@ -47,6 +48,10 @@ const BYTE_STREAM: Rule = {
 /** The name of the input in error messages. */
 const NAME = "the stream";
 const READ_BYTES = 64 * 1_024;
+const CUT_RECORD: Decoded<never> = {
+  records: [],
+  dropped: { skipped: 1, reason: "the run stopped before the rest of a record arrived" },
+};
 
 /**
  * Reads the lines of `process.stdin`, a socket or a pipe. They cannot be replayed; see `afterLoss`.
@@ -67,7 +72,11 @@ export function linesSource(
   const checked = validate.options("linesSource", options, RULES);
   // The stream outlives each attempt, and is not read before the first one has set the ID.
   const input = { name: NAME, source: "", split: "" };
-  const source = streamSource((signal) => decode(bytes, checked, input, signal), merge, checked);
+  const source = streamSource(
+    (signal, intake) => decode(bytes, checked, input, signal, intake),
+    merge,
+    checked,
+  );
   return {
     ...source,
     open(context) {
@@ -107,8 +116,12 @@ async function* decode<T>(
   { format, maxRecordBytes = 2 ** 20, onInvalid }: LinesSourceOptions<T>,
   input: TextInput,
   signal: AbortSignal,
+  intake: Intake,
 ): AsyncGenerator<Decoded<T>> {
-  const invalid = new InvalidRecords(onInvalid);
+  let isAtCut = false;
+  const invalid = new InvalidRecords(
+    onInvalid && ((...details) => (isAtCut ? undefined : onInvalid(...details))),
+  );
   const options = {
     format,
     maxRecordBytes,
@@ -119,16 +132,24 @@ async function* decode<T>(
   };
   let text: TextReading<T> | undefined;
   try {
-    text = await TextReading.open(() => chunkSource(closedBy(signal, bytes)), { at: 0 }, options);
+    text = await TextReading.open(
+      () => chunkSource(closedBy(signal, intake, bytes)),
+      { at: 0 },
+      options,
+    );
     invalid.skipTitles(NAME, text);
     for (let records = await text.read(); records; records = await text.read()) {
       yield { records, dropped: await invalid.take() };
     }
     // The rest of a stream that was closed early is no complete record.
     if (signal.aborted) return;
-    yield { records: text.last(), dropped: await invalid.take() };
+    isAtCut = intake.isCut;
+    const last = { records: text.last(), dropped: await invalid.take() };
+    if (!isAtCut) yield last;
+    else if (last.records.length > 0 || last.dropped) yield CUT_RECORD;
   } catch (error) {
-    throw sourceError(input, error);
+    if (!intake.isCut) throw sourceError(input, error);
+    yield CUT_RECORD;
   } finally {
     text?.close();
   }

@@ -1,10 +1,13 @@
+import { once } from "node:events";
 import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import type { Batch } from "../../core/sources/batch.ts";
 import type { Source, SourceContext } from "../../graph/connector.ts";
 import { StreamError, validate } from "../../base/stream-error.ts";
+import { drainingReader } from "../shared/draining.ts";
 import { foreignPosition } from "../shared/failures.ts";
 import { ChunkQueue } from "./chunk-queue.ts";
 import { type Chunks, closedBy } from "./closable.ts";
+import { Intake } from "./intake.ts";
 
 /** Options for `iterableSource` and `linesSource`. */
 export interface StreamSourceOptions {
@@ -37,15 +40,16 @@ export type Decoded<T> = Pick<Batch<T>, "records" | "dropped">;
  * @param merge Combines the chunks that have arrived into one batch.
  */
 export function streamSource<C, T>(
-  open: (signal: AbortSignal) => Chunks<C>,
+  open: (signal: AbortSignal, intake: Intake) => Chunks<C>,
   merge: (chunks: readonly C[]) => Decoded<T>,
   { maxChunks = 1_024, afterLoss = "fail" }: StreamSourceOptions,
 ): Source<T> {
   const queue = new ChunkQueue<C>(maxChunks);
-  const state = { isStarted: false, isEnded: false, count: 0 };
+  const state = { isStarted: false, isEnded: false, count: 0, saved: 0 };
+  const intake = new Intake();
   const released = new AbortController();
 
-  async function* batches(context: SourceContext): AsyncGenerator<Batch<T>> {
+  async function* batches(context: SourceContext, draining: AbortSignal): AsyncGenerator<Batch<T>> {
     const { id, subtask, positions, signal } = context;
     if (subtask !== 0) return;
     if (released.signal.aborted) {
@@ -63,13 +67,23 @@ export function streamSource<C, T>(
     }
     // A new process continues the count of the checkpoint.
     state.count = Math.max(state.count, checkpointed);
+    state.saved = state.count;
+    intake.source = id;
     const dropped = lost > 0 ? { skipped: lost, reason } : undefined;
     yield { records: [], position: state.count, isLast: state.isEnded, dropped };
-    if (!state.isStarted) void queue.fill(open(released.signal));
+    if (!state.isStarted && draining.aborted) return;
+    if (!state.isStarted) void queue.fill(open(released.signal, intake));
     state.isStarted = true;
+    if (draining.aborted) intake.stop();
+    else draining.addEventListener("abort", () => intake.stop());
     while (!state.isEnded && !signal.aborted) {
       const taken = await queue.take(signal);
       if (!taken && signal.aborted) return;
+      if (!taken && intake.isCut) {
+        // After a restart, returning before the run stops again would end the input.
+        if (!draining.aborted) await once(AbortSignal.any([draining, signal]), "abort");
+        return;
+      }
       state.isEnded = taken === undefined;
       const decoded = merge(taken ?? []);
       state.count += decoded.records.length;
@@ -77,7 +91,16 @@ export function streamSource<C, T>(
     }
   }
   return {
-    open: (context) => batches(context),
+    open: (context) =>
+      Object.assign(
+        drainingReader((draining) => batches(context, draining)),
+        {
+          checkpointed(positions: ReadonlyMap<string, unknown>) {
+            state.saved = (positions.get("") as number | undefined) ?? state.saved;
+          },
+        },
+      ),
+    unsavedRecords: () => state.count - state.saved + merge(queue.queued).records.length,
     release() {
       if (state.isStarted && !state.isEnded) released.abort();
     },
@@ -103,7 +126,7 @@ export function iterableSource<T>(
   validate.argument("iterable", iterable, ITERABLE);
   const checked = validate.options("iterableSource", options, STREAM_SOURCE_RULES);
   return streamSource(
-    (signal) => closedBy(signal, iterable),
+    (signal, intake) => closedBy(signal, intake, iterable),
     (records) => ({ records }),
     checked,
   );

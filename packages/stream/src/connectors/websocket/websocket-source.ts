@@ -17,12 +17,14 @@ import {
   type ReconnectOptions,
 } from "../reconnect/reconnection.ts";
 import {
+  canResume,
   checkNothingLost,
   LOSS_RULES,
   type LossOptions,
   type ResumePosition,
   startPosition,
 } from "../reconnect/resume-position.ts";
+import { drainingReader } from "../shared/draining.ts";
 import { clockOf } from "../shared/dependencies.ts";
 
 /** A text message as a string, or a binary message as a `Buffer`. */
@@ -111,9 +113,9 @@ export function webSocketSource<T, P = never>(
   const { maxPayload = 2 ** 20, maxMessages = 1_024, pingMs = 30_000 } = checked;
   let hasRead = false;
 
-  async function* batches(context: SourceContext): AsyncGenerator<Batch<T>> {
-    const { subtask, signal } = context;
-    if (subtask !== 0) return;
+  async function* batches(context: SourceContext, draining: AbortSignal): AsyncGenerator<Batch<T>> {
+    if (context.subtask !== 0) return;
+    const signal = AbortSignal.any([context.signal, draining]);
     let position = startPosition("webSocketSource", context, from);
     const currentUrl = (): string => urlAt(url, position.after);
     const name = (): string => describeUrl(currentUrl());
@@ -164,7 +166,10 @@ export function webSocketSource<T, P = never>(
       if (!signal.aborted) checkNothingLost(name(), position, hasRead, checked);
     }
   }
-  return { isEndless: true, open: (context) => batches(context) };
+  return {
+    isEndless: true,
+    open: (context) => drainingReader((draining) => batches(context, draining), canResume),
+  };
 }
 
 /** The close code of a connection that has fulfilled its purpose (RFC 6455, section 7.4.1). */

@@ -53,6 +53,8 @@ export interface OperatorContext {
   readonly horizonMs: number;
   /** For a source, whether its end closes the windows that it feeds. */
   readonly closesWindows: boolean;
+  /** For the first source, returns more fields to store with its state. */
+  readonly facts?: (() => object) | undefined;
   /** Whether stored states that the operator no longer declares may be discarded. */
   readonly mayDropState: boolean;
   /**

@@ -332,7 +332,7 @@ export class SourceInput<T> {
     const state: SourceState = { ...this.#splits.state(), ...(rest && { rest }) };
     this.#context.keep(checkpointId, {
       groups: NO_GROUPS,
-      own: [this.#context.codec.encode(state)],
+      own: [this.#context.codec.encode({ ...state, ...this.#context.facts?.() })],
     });
     this.#next.barrier(checkpointId);
   }
