@@ -2,7 +2,7 @@
 import { type KvClient, utf8 } from "@quorate/kv";
 import { kvSource } from "@quorate/kv/stream";
 import type { QueueClient } from "@quorate/message-queue";
-import { tryToLog } from "@quorate/runtime/internal";
+import { emitWarning } from "@quorate/runtime/internal";
 import type { Batch, Source } from "@quorate/stream";
 import type { DispatchOutcome } from "./deliveries.ts";
 import { type Order, ORDERS } from "./orders.ts";
@@ -46,8 +46,7 @@ const JOBS = {
     // The session timeout is short, so every failover causes `revoked` and `unavailable` warnings.
     const code: unknown = Reflect.get(warning, "code");
     if (code === "revoked" || code === "unavailable") return;
-    const isLogged = tryToLog("warn", "QUORATE_DISPATCHER", warning.message, { err: warning });
-    if (!isLogged) process.emitWarning(warning);
+    emitWarning("QUORATE_DISPATCHER", warning.message, { err: warning });
   },
 };
 

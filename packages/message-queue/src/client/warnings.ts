@@ -1,4 +1,4 @@
-import { tryToLog } from "@quorate/runtime/internal";
+import { printable, tryToLog } from "@quorate/runtime/internal";
 import { describeFailure } from "./job-failure.ts";
 
 /** The level at which each warning of a worker or subscriber is logged. */
@@ -40,13 +40,14 @@ export function warnerOf(topic: string, { group, onWarning }: WarnerOptions): Wa
     const { message, cause } = warning;
     const fields = { topic, group, ...job, ...(cause !== undefined && { err: cause }) };
     if (!onWarning) {
-      if (!tryToLog(LEVELS[code], code, message, fields)) process.emitWarning(warning);
+      if (!tryToLog(LEVELS[code], code, message, fields))
+        process.emitWarning(Object.assign(warning, { message: printable(message) }));
       return;
     }
     new Promise((resolve) => resolve(onWarning(warning))).catch((err: unknown) => {
       const problem = `onWarning threw ${describeFailure(err)} for: ${message}`;
       if (!tryToLog("warn", "QUORATE_QUEUE_CALLBACK", problem, { ...fields, err }))
-        process.emitWarning(problem);
+        process.emitWarning(printable(problem));
     });
   };
 }

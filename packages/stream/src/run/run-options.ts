@@ -1,5 +1,5 @@
 import { type Clock, systemClock } from "@quorate/runtime";
-import { tryToLog } from "@quorate/runtime/internal";
+import { printable, tryToLog } from "@quorate/runtime/internal";
 import { is, messageOf, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import type { CheckpointStore } from "../checkpoint/checkpoint-store.ts";
 import { memoryCheckpoints } from "../checkpoint/memory-checkpoints.ts";
@@ -220,6 +220,6 @@ function restartWarner(clock: Clock): (failure: unknown) => void {
     const count = restarts > 1 ? ` (restart ${restarts})` : "";
     const message = `a pipeline failed and resumes from its last checkpoint${count}: ${messageOf(failure)}`;
     if (!tryToLog("warn", "QUORATE_STREAM_RESTART", message, { restarts, err: failure }))
-      process.emitWarning(message, "StreamWarning");
+      process.emitWarning(printable(message), "StreamWarning");
   };
 }
