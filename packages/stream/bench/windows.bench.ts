@@ -35,7 +35,7 @@ const KINDS: readonly Kind[] = [
   },
   { name: "a checkpoint and a resume", size: [30_000, "keys"], create: resumedSums, goal: 4 },
   { name: "an interval join", size: [50_000, "unique keys"], create: paidOrders, goal: 10 },
-  { name: "sessions", size: [100_000, "records"], create: sessionSums, goal: 10 },
+  { name: "sessions", size: [200_000, "records"], create: sessionSums, goal: 10 },
 ];
 
 /**
