@@ -10,6 +10,7 @@ import {
   begin,
   commit,
   DURABLE_COMMIT,
+  failureOf,
   inTransaction,
   type Write,
   writeNamed,
@@ -52,6 +53,13 @@ export interface PostgresSinkOptions<T> {
   readonly maxRecords?: number;
 }
 
+/**
+ * Staged records need transactions as long as a checkpoint, and a restart cannot shorten those.
+ * `transaction_timeout` exists from PostgreSQL 17 on.
+ */
+const NO_TRANSACTION_TIMEOUTS = `SELECT set_config(name, '0', true) FROM pg_settings
+  WHERE name IN ('idle_in_transaction_session_timeout', 'transaction_timeout')`;
+
 const RULES: OptionRules<PostgresSinkOptions<unknown>> = {
   write: required(is.function),
   guarantee: is.oneOf("exactly-once", "at-least-once"),
@@ -86,6 +94,7 @@ export function postgresSink<T>(
   const progress = new Progress(progressTable);
   const apply: Apply<T> = (rows, previous) =>
     inTransaction(pool, async (client) => {
+      if (rows.parts) await client.query(NO_TRANSACTION_TIMEOUTS);
       if (previous) await progress.checkHas(client, previous);
       await progress.applyOnce(client, rows, write);
     });
@@ -193,11 +202,15 @@ class RowsWriter<T> implements SinkWriter<T> {
   }
 
   async #stage(): Promise<void> {
-    this.#client ??= await this.#holdClient();
+    const client = (this.#client ??= await this.#holdClient());
     const records = this.#records;
     this.#records = [];
     const { run } = this.#options;
-    this.#nextPart = await this.#progress.addParts(this.#client, run, this.#nextPart, records);
+    this.#nextPart = await this.#progress
+      .addParts(client, run, this.#nextPart, records)
+      .catch((error: unknown) => {
+        throw failureOf(client, error);
+      });
   }
 
   async #holdClient(): Promise<PoolClient> {
@@ -213,10 +226,7 @@ class RowsWriter<T> implements SinkWriter<T> {
     let client: PoolClient | undefined;
     try {
       client = await begin(this.#pool);
-      // The transaction may be idle until the next checkpoint.
-      await client.query(
-        `SET LOCAL idle_in_transaction_session_timeout = 0; SELECT ${DURABLE_COMMIT}`,
-      );
+      await client.query(`${NO_TRANSACTION_TIMEOUTS}; SELECT ${DURABLE_COMMIT}`);
       // A transaction that is left open would block the creation of every replication slot.
       if (this.#isClosed) throw new StreamError("closed", `${id} was closed`);
       return client;

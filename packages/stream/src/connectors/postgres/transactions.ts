@@ -28,15 +28,24 @@ const STATEMENT_ADVICE: Readonly<Record<string, string>> = {
 export const DURABLE_COMMIT =
   "CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END";
 
-/** Listener for a connection error between two queries. The next query reports the failure. */
-const ignoreError = (): void => {};
+/** The first error that a client has emitted between two queries. */
+const connectionErrors = new WeakMap<PoolClient, Error>();
+
+function recordError(this: PoolClient, error: Error): void {
+  if (!connectionErrors.has(this)) connectionErrors.set(this, error);
+}
+
+/** A query on a closed connection fails without the server's reason, which this restores. */
+export function failureOf(client: PoolClient, error: unknown): unknown {
+  return "code" in Object(error) ? error : (connectionErrors.get(client) ?? error);
+}
 
 /** Returns a client with an open transaction. `release(true)` closes it and rolls back. */
 export async function begin(pool: Pool): Promise<PoolClient> {
   const client = await pool.connect().catch((error: unknown) => {
     throw withAdvice(error, CONNECTION_ADVICE);
   });
-  client.on("error", ignoreError);
+  client.on("error", recordError);
   try {
     await client.query("BEGIN");
     return client;
@@ -53,12 +62,14 @@ export async function begin(pool: Pool): Promise<PoolClient> {
  * then rolls back on COMMIT without an error, and only the command tag shows it.
  */
 export async function commit(client: PoolClient): Promise<void> {
-  const { command } = await client.query("COMMIT");
+  const { command } = await client.query("COMMIT").catch((error: unknown) => {
+    throw failureOf(client, error);
+  });
   if (command !== "COMMIT") {
     const text = `PostgreSQL responded to COMMIT with ${command}, because a statement failed. write must await its statements and rethrow their errors`;
     throw new StreamError("sink-failed", text);
   }
-  client.off("error", ignoreError);
+  client.off("error", recordError);
   client.release();
 }
 
@@ -73,7 +84,7 @@ export async function inTransaction(
     await commit(client);
   } catch (error) {
     client.release(true);
-    throw withAdvice(error, STATEMENT_ADVICE);
+    throw withAdvice(failureOf(client, error), STATEMENT_ADVICE);
   }
 }
 

@@ -1,5 +1,6 @@
+import { once } from "node:events";
 import type pg from "pg";
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { postgresSink, type PostgresSinkOptions } from "../../../src/postgres.ts";
 import type { PreparedRows } from "../../../src/connectors/postgres/progress.ts";
 import { createPipeline, fromArray, runForTest, runPipeline } from "../../../src/index.ts";
@@ -351,6 +352,30 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
       const { rows } = await pool.query("SELECT count(*)::int FROM quorate_stream_progress_rows");
       return (rows[0] as { readonly count: number }).count;
     };
+
+    it("are staged without a time limit, and fail with the server's reason", async () => {
+      const limited = server.pool();
+      onTestFinished(() => limited.end());
+      const limits = `FROM pg_settings
+        WHERE name IN ('transaction_timeout', 'idle_in_transaction_session_timeout')`;
+      limited.on(
+        "connect",
+        (db) => void db.query(`SELECT set_config(name, '1h', false) ${limits}`),
+      );
+      const sink = postgresSink<string>(limited, { maxRecords: 0, write: insert });
+      await sink.recover(context, []);
+      const writer = await sink.open(context);
+      const acquired = once(limited, "acquire");
+      await writer.write(["a"]);
+      const [client] = await acquired;
+      expect((await client.query(`SELECT ${limits} AND setting <> '0'`)).rows).toEqual([]);
+      const failed = once(client, "error");
+      await pool.query("SELECT pg_terminate_backend($1)", [client.processID]);
+      await failed;
+      await expect(writer.write(["b"])).rejects.toThrow("administrator command");
+      await expect(writer.prepare(1)).rejects.toThrow("administrator command");
+      await writer.close?.();
+    });
 
     it("are staged in the database, and written in order at the commit", async () => {
       const written: string[] = [];
