@@ -359,6 +359,15 @@ describe.skipIf(missing !== "")(`postgresViews without superuser rights${missing
     await expect.poll(() => warnings.join(), WAIT).toContain("it can be NULL");
   });
 
+  it("takes a column as nullable until its NOT NULL is validated", async () => {
+    const [{ server_version_num: version }] = await sql("SHOW server_version_num");
+    const rule = version >= 180_000 ? "NOT NULL v" : "CHECK (v IS NOT NULL)";
+    await asApp(`CREATE TABLE w (id int NOT NULL, k text, v int NOT NULL); ${full("w")}`);
+    await live(copy({ from: "w" }));
+    await sql(`ALTER TABLE w ALTER v DROP NOT NULL; ALTER TABLE w ADD ${rule} NOT VALID`);
+    await expect.poll(() => warnings.join(), WAIT).toContain("it can be NULL");
+  });
+
   describe("beside a migration", () => {
     const both: Define = (views) => {
       sums(views);

@@ -9,7 +9,7 @@ import type { Session } from "../../connectors/postgres/changes/session.ts";
 import type { Table } from "../../connectors/postgres/changes/tables.ts";
 import { type Columns, KINDS, parserOf } from "../definition/columns.ts";
 import type { ViewsSettings } from "../definition/views-options.ts";
-import type { SchemaWatch } from "./schema-watch.ts";
+import { HAS_NO_NULL, type SchemaWatch } from "./schema-watch.ts";
 import { setupError } from "./setup-error.ts";
 
 interface ColumnFacts {
@@ -66,14 +66,14 @@ async function parsersOf(
 ): Promise<ReadonlyMap<string, ValueParser>> {
   const found = await sql.select<ColumnFacts[]>(`
     WITH RECURSIVE columns AS (
-      SELECT attname, attnotnull, attcollation, atttypid FROM pg_attribute
+      SELECT attname, ${HAS_NO_NULL} AS has_no_null, attcollation, atttypid FROM pg_attribute
         WHERE attrelid = ${table.oid} AND attnum > 0 AND NOT attisdropped
-      UNION ALL SELECT attname, attnotnull, attcollation, typbasetype
+      UNION ALL SELECT attname, has_no_null, attcollation, typbasetype
         FROM columns JOIN pg_type ON oid = atttypid WHERE typtype = 'd')
     SELECT attname AS name, CASE WHEN typtype = 'c' OR typelem IN (SELECT reltype FROM pg_class WHERE reltype > 0)
         THEN 'record' WHEN typtype = 'e' THEN 'anyenum' WHEN typcategory = 'A' THEN 'anyarray'
         ELSE typname END AS type,
-      NOT attnotnull AS "isNullable", collisdeterministic AS "isDeterministic"
+      NOT has_no_null AS "isNullable", collisdeterministic AS "isDeterministic"
     FROM columns JOIN pg_type t ON t.oid = atttypid AND typtype <> 'd'
       LEFT JOIN pg_collation c ON c.oid = attcollation`);
   const parsers = Object.entries(columns).map(([name, kind]) => {
@@ -90,7 +90,8 @@ async function parsersOf(
     if (isDeterministic === false) reject("its collation takes different text to be equal");
     const remedy = `Declare it as "${fitting}${isNullable ? "?" : ""}"`;
     const parse = parserOf(kind, type) ?? reject(`its type is ${type}. ${remedy}`);
-    if (isNullable && !kind.endsWith("?")) reject(`it can be NULL. ${remedy}, or make it NOT NULL`);
+    if (isNullable && !kind.endsWith("?"))
+      reject(`it can be NULL. ${remedy}, or make it NOT NULL and validate that`);
     // Renaming an enum label changes rows without a replication message, so the schema watch must
     // know each label that was read.
     const parseLabel: ValueParser = (label) => {

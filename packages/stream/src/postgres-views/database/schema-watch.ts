@@ -3,6 +3,10 @@ import { quoteText } from "../../connectors/postgres/quote-text.ts";
 import type { Session } from "../../connectors/postgres/changes/session.ts";
 import type { ViewsSettings } from "../definition/views-options.ts";
 
+/** SQL for whether the column of a `pg_attribute` row has no NULL. Old rows escape `NOT VALID`. */
+export const HAS_NO_NULL = `(attnotnull AND NOT EXISTS (SELECT FROM pg_constraint
+  WHERE conrelid = attrelid AND contype = 'n' AND conkey = ARRAY[attnum] AND NOT convalidated))`;
+
 interface Fact {
   /** The input or output, as the program names it. */
   readonly name: string;
@@ -84,7 +88,7 @@ function factsQuery({ tables, outputs, publication }: ViewsSettings): string {
         FROM parts JOIN pg_inherits i ON inhparent = relid),
     attributes AS (
       SELECT name, columns IS NOT NULL AS is_input, attname = ANY(nullable) AS is_nullable,
-        attnum, attname, atttypid, atttypmod, attcollation, attnotnull
+        attnum, attname, atttypid, atttypmod, attcollation, attnotnull, ${HAS_NO_NULL} AS has_no_null
       FROM watched JOIN pg_attribute ON attrelid = root
       WHERE attnum > 0 AND NOT attisdropped AND (columns IS NULL OR attname = ANY(columns))),
     types (name, is_input, is_element, type) AS (
@@ -101,7 +105,7 @@ function factsQuery({ tables, outputs, publication }: ViewsSettings): string {
       UNION ALL SELECT name, concat_ws('/', 'column', attnum, attname, attcollation,
           CASE WHEN NOT is_input THEN concat_ws('/', atttypid, atttypmod, attnotnull)
             ELSE concat_ws('/', nullif(nullif(atttypid, 'varchar'::regtype), 'text'::regtype),
-              attnotnull OR is_nullable) END), NOT is_input
+              has_no_null OR is_nullable) END), NOT is_input
         FROM attributes
       UNION ALL SELECT name, unnest(ARRAY[enumlabel::text, concat_ws('/', 'label', e.oid, enumlabel)]),
           NOT (is_input AND is_element)
