@@ -428,8 +428,9 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       ],
       [`${CREATE}; ${ATTACH}`, ""],
       [`CREATE TABLE t3 PARTITION OF t DEFAULT; ${FULL}; ${insert(3)}`, ""],
-      ["ALTER TABLE t ADD w int DEFAULT 1", "column w, which was added"],
-      ["ALTER TABLE t ADD w serial", "column w, which was added"],
+      ["ALTER TABLE t ADD w int DEFAULT 1", ""],
+      ["ALTER TABLE t ADD w serial, ALTER v SET DEFAULT 'x'", ""],
+      [`${CREATE}; ${ATTACH}; ${insert(3)}`, ""],
       ["VACUUM FULL t1", ""],
       ["VACUUM FULL t", ""],
       ["TRUNCATE t", ""],
@@ -442,7 +443,7 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
         ALTER TABLE t ALTER v SET DEFAULT '', ADD n numeric(10, 4); ${insert(1, 2)}; ANALYZE t`);
         const position = await (await started()).close();
         await pool.query(statement);
-        const isLoss = trace !== "" && !trace.includes("was added");
+        const isLoss = trace !== "";
         if (isLoss)
           await expect(open(position).all()).rejects.toMatchObject(failure("position-lost", trace));
         const reader = open(position, isLoss ? { afterLoss: "go-on" } : {});
@@ -470,15 +471,26 @@ describe.skipIf(missing !== "")(`postgresChanges on a real server${missing}`, ()
       },
     );
 
-    it("include an added default, which an update of every row then sends", async () => {
-      await pool.query(insert(1, 2));
+    it("include an added default, which is sent as an update of every row", async () => {
+      await pool.query("INSERT INTO t VALUES (1, 'a')");
       const reader = await started();
-      await pool.query("ALTER TABLE t ADD w int DEFAULT 1; UPDATE t SET w = w");
-      expect(rowsOf(await reader.all())).toEqual(await select("TABLE t"));
-      expect(warnings).toEqual([expect.stringContaining("an UPDATE of every row")]);
-      expect(JSON.stringify(vi.spyOn(process, "emitWarning").mock.calls)).toContain(
-        "QUORATE_STREAM_MISSING_COLUMN",
-      );
+      await pool.query("ALTER TABLE t ADD w int DEFAULT 1");
+      const before = { id: 1, v: "a" };
+      const update = { table: "t", op: "update", before, row: { ...before, w: 1 } };
+      expect(await reader.all()).toEqual([
+        { ...update, timeMs: expect.any(Number), isSnapshot: true },
+      ]);
+      expect(warnings).toEqual([]);
+    });
+
+    it("include a renamed enum label, after which afterLoss sends the rows again", async () => {
+      await pool.query(`CREATE TYPE mood AS ENUM ('sad'); CREATE DOMAIN moods mood[];
+        ALTER TABLE t ADD m moods; INSERT INTO t VALUES (1, 'a', '{sad}')`);
+      const position = await (await started()).close();
+      await pool.query("ALTER TYPE mood RENAME VALUE 'sad' TO 'glad'");
+      await expect(open(position).all()).rejects.toMatchObject(lost("label 'sad' of the column m"));
+      const changes = await open(position, { afterLoss: "go-on" }).all();
+      expect(rowsOf(changes)).toEqual(await select("TABLE t"));
     });
 
     it("are found while the source runs, which does not wait for a locked table", async () => {

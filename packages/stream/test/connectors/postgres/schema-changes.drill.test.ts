@@ -13,7 +13,7 @@ const SEED = process.env["QUORATE_SEED"] ?? "schema";
 /** In `sql`, `#` is the number of the step, and `@` is a column that a step may have added. */
 interface Command {
   readonly sql: string;
-  /** Only an added column may warn. Without either report, the source must continue silently. */
+  /** Only a generated column may warn. Without either report, the source must continue silently. */
   readonly may?: "warn" | "lose";
   /** Undoes it before the tables are read again. */
   readonly repair?: string;
@@ -27,12 +27,12 @@ const COMMANDS: readonly Command[] = [
   { sql: "ALTER TABLE t ADD c# int" },
   { sql: "ALTER TABLE t ADD c# int DEFAULT NULL" },
   { sql: "ALTER TABLE t ADD c# int; ALTER TABLE t ALTER c# SET DEFAULT 3" },
-  { sql: "ALTER TABLE t ADD c# int NOT NULL DEFAULT 7", may: "warn" },
-  { sql: "ALTER TABLE t ADD c# int DEFAULT 7; ALTER TABLE t ALTER c# DROP DEFAULT", may: "warn" },
-  { sql: "ALTER TABLE t ADD c# int DEFAULT 7; VACUUM FULL t", may: "warn" },
-  { sql: "ALTER TABLE t ADD c# int DEFAULT random() * 9", may: "warn" },
-  { sql: "ALTER TABLE t ADD c# serial", may: "warn" },
-  { sql: "CREATE DOMAIN d# int DEFAULT 1; ALTER TABLE t ADD c# d#", may: "warn" },
+  { sql: "ALTER TABLE t ADD c# int NOT NULL DEFAULT 7" },
+  { sql: "ALTER TABLE t ADD c# int DEFAULT 7; ALTER TABLE t ALTER c# DROP DEFAULT" },
+  { sql: "ALTER TABLE t ADD c# int DEFAULT 7; VACUUM FULL t" },
+  { sql: "ALTER TABLE t ADD c# int DEFAULT random() * 9" },
+  { sql: "ALTER TABLE t ADD c# serial" },
+  { sql: "CREATE DOMAIN d# int DEFAULT 1; ALTER TABLE t ADD c# d#" },
   {
     sql: "ALTER TABLE t ADD g int GENERATED ALWAYS AS (id) STORED",
     may: "warn",
@@ -44,6 +44,8 @@ const COMMANDS: readonly Command[] = [
   { sql: "ALTER TABLE t DROP @, ADD @ int DEFAULT #", may: "lose" },
   { sql: "ALTER TABLE t ALTER n TYPE int USING n + 1", may: "lose" },
   { sql: "ALTER TABLE t ALTER @ TYPE numeric", may: "lose" },
+  { sql: "ALTER TABLE t ALTER n TYPE int USING n + 1, ALTER n SET DEFAULT #" },
+  { sql: "ALTER TABLE t ADD c# serial, ALTER n SET DEFAULT #" },
   { sql: "CREATE INDEX ON t (n); ANALYZE t" },
   { sql: "VACUUM FULL t" },
   {

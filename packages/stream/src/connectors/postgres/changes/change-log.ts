@@ -20,16 +20,17 @@ export class ChangeLog {
   /** The highest LSN that the server has reached between two transactions. */
   lsn: bigint;
   isInTransaction = false;
+  /** The commit time of the latest transaction. */
+  timeMs = 0;
+  readonly relations: Relations;
   readonly #start: ChangesPosition;
   readonly #startLsn: bigint;
   /** The commit LSN of `#start.last`, or -1. */
   readonly #lastLsn: bigint;
-  readonly #relations: Relations;
   /** Whether the slot has yet to resend `#start.last`, the last transaction delivered before. */
   #isLastExpected: boolean;
   /** The start of the current transaction, or between transactions, of the latest one. */
   #begin: Extract<Message, { kind: "begin" }> | undefined;
-  #timeMs = 0;
   /** The number of that transaction's change messages so far, including skipped ones. */
   #messages = 0;
   /** The number of the current transaction's messages that precede the start position. */
@@ -45,7 +46,7 @@ export class ChangeLog {
     this.#startLsn = parseLsn(start.lsn);
     this.#lastLsn = start.last ? parseLsn(start.last.lsn) : -1n;
     this.#isLastExpected = this.#lastLsn >= slotLsn;
-    this.#relations = new Relations(start, types);
+    this.relations = new Relations(start, types);
   }
 
   /** Whether the messages have yet to confirm the start position. */
@@ -67,7 +68,7 @@ export class ChangeLog {
       timeUs: this.#begin.timeUs,
       messages: Math.max(this.#messages, this.#skipped),
     };
-    const { tables } = this.#relations;
+    const { tables } = this.relations;
     const position = { ...this.#start, tables, lsn: formatLsn(this.lsn), ...(last && { last }) };
     return { records, position, committed };
   }
@@ -80,7 +81,7 @@ export class ChangeLog {
         this.#skipped = this.#deliveredOf(message.commitLsn, message.timeUs);
         this.#reach(message.commitLsn);
         this.#begin = message;
-        this.#timeMs = EPOCH_MS + Math.floor(message.timeUs / 1_000);
+        this.timeMs = EPOCH_MS + Math.floor(message.timeUs / 1_000);
         this.#messages = 0;
         this.isInTransaction = true;
         break;
@@ -92,26 +93,26 @@ export class ChangeLog {
         if (!this.isInTransaction) this.#reach(message.lsn);
         break;
       case "type":
-        this.#relations.defineType(message.oid, message.baseName);
+        this.relations.defineType(message.oid, message.baseName);
         break;
       case "relation":
-        this.#relations.define(message);
+        this.relations.define(message);
         this.#defined = message;
         break;
       case "origin":
         break;
       case "truncate":
         if (!this.#countChange()) break;
-        for (const { oid, name: table } of this.#relations.tables) {
+        for (const { oid, name: table } of this.relations.tables) {
           if (message.oids.includes(oid))
-            this.#changes.push({ table, op: "truncate", timeMs: this.#timeMs });
+            this.#changes.push({ table, op: "truncate", timeMs: this.timeMs });
         }
         break;
       default:
         // A row of a partition has its root's OID, and follows the definitions of both.
         if (this.#defined && this.#defined.oid !== message.oid)
-          this.#relations.definePartition(message.oid, this.#defined);
-        if (this.#countChange()) this.#relations.convert(message, this.#timeMs, this.#changes);
+          this.relations.definePartition(message.oid, this.#defined);
+        if (this.#countChange()) this.relations.convert(message, this.timeMs, this.#changes);
     }
   }
 

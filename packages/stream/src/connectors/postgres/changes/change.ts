@@ -8,7 +8,12 @@ export type PostgresRowChange<Table = string, Row = Record<string, unknown>> = {
   readonly timeMs: number;
 } & (
   | { readonly op: "insert"; readonly isSnapshot: boolean }
-  | { readonly op: "update"; readonly before: Row }
+  | {
+      readonly op: "update";
+      readonly before: Row;
+      /** Set if the row is sent again after a migration. `before` is then without new columns. */
+      readonly isSnapshot?: true;
+    }
   | { readonly op: "delete" }
 );
 

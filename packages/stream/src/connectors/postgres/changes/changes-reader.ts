@@ -6,6 +6,8 @@ import { StreamError } from "../../../base/stream-error.ts";
 import { reasonOf } from "../../shared/failures.ts";
 import { blockedProcess } from "./blocked-process.ts";
 import { ChangeLog, type ChangesBatch } from "./change-log.ts";
+import { type LaterSnapshot, takeLaterSnapshot } from "./later-snapshot.ts";
+import { Migrations } from "./migrations.ts";
 import {
   type ChangesPosition,
   type OnMissed,
@@ -34,8 +36,8 @@ import {
 import { checkReplaceable, markSlot, unmarkMissingSlot, unmarkSlot } from "./slot-marker.ts";
 import { SlotStream } from "./slot-stream.ts";
 import { checkSlot, dropSlot, identifyServer, lockSlot, readSlot } from "./slot.ts";
-import { beginSnapshot, readTable } from "./snapshot.ts";
-import { checkStorage, readStorage } from "./storage.ts";
+import { beginSnapshot, readRows, selectRows } from "./snapshot.ts";
+import { readStorage } from "./storage.ts";
 import {
   checkServer,
   checkTables,
@@ -98,6 +100,7 @@ export class ChangesReader {
   retainedBytes: number | undefined;
   /** The server process of the replication connection, until the snapshot is complete. */
   snapshotPid: string | undefined;
+  readonly #pool: Pool;
   readonly #options: ReaderOptions;
   readonly #context: ReaderContext;
   readonly #sql: Session;
@@ -126,11 +129,10 @@ export class ChangesReader {
    * set, no other poll starts, and the attempt fails once the ticks exceed `timeoutMs`.
    */
   #busyTicks: number | undefined = 0;
-  /**
-   * The tables' columns and files in the catalog, as last read. A difference at the next poll can
-   * mean that rows changed without a replication message.
-   */
-  #storage: readonly TableStorage[] = [];
+  /** Unset for views, which watch the schema themselves. */
+  #migrations: Migrations | undefined;
+  /** The connection of the latest snapshot after a migration. */
+  #later: Session | undefined;
   /**
    * Whether the slot has the marker that allows a later run to replace it. The marker is set before
    * the snapshot, and removed once a checkpoint depends on the slot.
@@ -146,6 +148,7 @@ export class ChangesReader {
     context: ReaderContext,
     start: ChangesPosition | undefined,
   ) {
+    this.#pool = pool;
     this.#options = options;
     this.#context = context;
     this.#sql = new Session(pool, options.caller);
@@ -175,7 +178,7 @@ export class ChangesReader {
     try {
       this.#scheduleTick();
       const version = await this.#connectSql();
-      await this.#connectReplication();
+      await this.#connectReplication(replication);
       // A server process that waits for a lock would outlive its connection.
       await replication.command(`SET lock_timeout = ${Math.ceil(pollMs)}`);
       if (this.#start) await checkStillPublished(replication, publication, this.#start);
@@ -219,12 +222,11 @@ export class ChangesReader {
     const { publication, tables, failover, checked, timeoutMs, clock } = this.#options;
     const replication = this.#replication;
     const version = await this.#connectSql();
-    const pid = await this.#connectReplication();
+    const pid = await this.#connectReplication(replication);
     if (checked) await replication.watch(clock, timeoutMs);
     this.#waitingPid = pid;
     this.#busyTicks = undefined;
-    // A slot's name has at most 63 characters.
-    if (!this.#isDurable && !this.#start) this.#slot = `${this.#slot.slice(0, 48)}_tmp_${pid}`;
+    if (!this.#isDurable && !this.#start) this.#slot = this.#temporarySlot(pid);
     await lockSlot(replication, this.#slot, timeoutMs);
     const isResuming = this.#start !== undefined;
     this.snapshotPid = pid;
@@ -233,23 +235,18 @@ export class ChangesReader {
     const slotLsn = await checkSlot(replication, this.#start);
     const start = { ...this.#start, history: (await identifyServer(replication)).history };
     await checkStillPublished(replication, publication, start);
+    if (!checked) this.#migrations = new Migrations(start, this.#onMissed);
     if (isResuming) {
       await unmarkSlot(replication, this.#slot);
       await checkTables(replication, tables);
       await this.#checkChildren(replication, start.tables);
       // Before any change is read, so that a restart does not get a little further each time.
-      start.storage = await checkStorage(
-        replication,
-        start.tables,
-        start.storage ?? [],
-        this.#onMissed,
-      );
+      await this.#migrations?.check(replication);
     }
     if (failover !== undefined && version >= 17 && !start.isTemporary)
       await replication.command(
         `ALTER_REPLICATION_SLOT ${quoteName(this.#slot)} (FAILOVER ${failover})`,
       );
-    this.#storage = start.storage ?? [];
     const types = {
       oids: await readBaseTypes(replication),
       parserOf: this.#parserOf,
@@ -257,13 +254,43 @@ export class ChangesReader {
       ...checked,
     };
     yield { records: [], position: start, hasMore: true };
-    this.#stream = new SlotStream(replication, new ChangeLog(start, slotLsn, types), clock);
+    const log = new ChangeLog(start, slotLsn, types);
+    const stream = (this.#stream = new SlotStream(replication, log, clock));
     void this.#poll();
-    for await (const batch of this.#stream.batches(start, publication))
-      yield {
-        ...batch,
-        position: { ...(batch.position as ChangesPosition), storage: this.#storage },
-      };
+    const batches = stream.batches(start, publication);
+    yield* (
+      this.#migrations?.follow(batches, { stream, log, sql: this.#sql }, (earlier) =>
+        this.#laterSnapshot(version, log, earlier),
+      ) ?? batches
+    );
+  }
+
+  /** A slot's name has at most 63 characters. */
+  #temporarySlot(pid: string): string {
+    return `${this.#options.slot.slice(0, 48)}_tmp_${pid}`;
+  }
+
+  async #laterSnapshot(
+    version: number,
+    log: ChangeLog,
+    earlier: readonly TableStorage[],
+  ): Promise<LaterSnapshot & Disposable> {
+    const { caller, publication, clock, timeoutMs } = this.#options;
+    const session = (this.#later = new Session(this.#pool, caller, { replication: "database" }));
+    const pid = await this.#connectReplication(session);
+    await session.watch(clock, timeoutMs);
+    this.#waitingPid = this.snapshotPid = pid;
+    const snapshot = await takeLaterSnapshot(session, {
+      slot: this.#temporarySlot(pid),
+      publication,
+      version,
+      earlier,
+      tables: () => log.relations.tables,
+      parserOf: this.#parserOf,
+      onMissed: this.#onMissed,
+    });
+    this.#waitingPid = this.snapshotPid = undefined;
+    return { ...snapshot, [Symbol.dispose]: () => session.close() };
   }
 
   /** Returns the server's major version. */
@@ -278,24 +305,25 @@ export class ChangesReader {
   }
 
   /** Returns the ID of the server process. */
-  async #connectReplication(): Promise<string> {
+  async #connectReplication(replication: Session): Promise<string> {
     const { timeoutMs } = this.#options;
     const { login, settings } = await this.#sql.command<"login" | "settings">(`
       SELECT session_user AS login, json_object_agg(name, setting) AS settings
       FROM pg_settings WHERE name IN (${FORMAT_SETTINGS})`);
-    await this.#replication.connect().catch((error: unknown) => {
+    await replication.connect().catch((error: unknown) => {
       if (sqlStateOf(error) !== INSUFFICIENT_PRIVILEGE) throw error;
       throw setupError(this.#sql, "needs the replication privilege", [
         `ALTER ROLE ${quoteName(login)} REPLICATION`,
       ]);
     });
-    await this.#replication.command(`
+    await replication.command(`
       SELECT set_config(key, value, false) FROM json_each_text(${quoteText(settings)});
       ${NO_TIMEOUTS};
       SET row_security = off;
+      SET jit = off;
       SET wal_sender_timeout = ${timeoutMs};
       SET tcp_keepalives_idle = ${Math.ceil(timeoutMs / 1_000)}`);
-    return (await this.#replication.command<"pid">("SELECT pg_backend_pid() AS pid")).pid;
+    return (await replication.command<"pid">("SELECT pg_backend_pid() AS pid")).pid;
   }
 
   async *#snapshot(version: number): AsyncGenerator<ChangesBatch, ChangesPosition> {
@@ -322,15 +350,17 @@ export class ChangesReader {
         checked?.tables[at] ?? (await describePublished(replication, publication, table, version));
       const { name, oid, membership, key, types } = published;
       tracked.push({ name, oid, membership, key, types });
-      for await (const records of readTable(
-        replication,
-        published,
-        timeMs,
-        this.#parserOf,
-        checked?.declared.get(name),
-      ))
+      const declared = checked?.declared.get(name);
+      const query = selectRows(published, declared);
+      for await (const rows of readRows(replication, query, name, this.#parserOf, declared))
         yield {
-          records,
+          records: rows.map((row) => ({
+            table: name,
+            op: "insert",
+            row,
+            timeMs,
+            isSnapshot: true,
+          })),
           position: undefined,
           hasMore: true,
           isUnsorted: true,
@@ -385,13 +415,8 @@ export class ChangesReader {
         const { lsn } = await this.#sql.command<"lsn">("SELECT pg_current_wal_flush_lsn() AS lsn");
         await checkStillPublished(this.#sql, this.#options.publication, this.#start);
         await this.#checkChildren(this.#sql, this.#start.tables);
-        this.#storage = await checkStorage(
-          this.#sql,
-          this.#start.tables,
-          this.#storage,
-          this.#onMissed,
-        );
-        this.#stream.expect({ lsn: parseLsn(lsn), atMs });
+        if (await this.#migrations?.check(this.#sql))
+          this.#stream.expect({ lsn: parseLsn(lsn), atMs });
       }
       this.#busyTicks = undefined;
     } catch (error) {
@@ -460,6 +485,7 @@ export class ChangesReader {
 
   #fail(error: unknown): void {
     this.#replication.fail(error);
+    this.#later?.fail(error);
     this.#sql.fail(error);
   }
 
@@ -473,6 +499,7 @@ export class ChangesReader {
     }
     this.#timer?.cancel();
     this.#replication.close();
+    this.#later?.close();
     this.#sql.close();
   }
 }

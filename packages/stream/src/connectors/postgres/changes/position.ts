@@ -22,6 +22,10 @@ export interface TableStorage {
   readonly numbers?: Readonly<Record<string, number>> | null;
   /** The type, modifier and default's OID of each column. `ALTER TYPE` replaces the default. */
   readonly types?: Readonly<Record<string, string>> | null;
+  /** Whether each column is `NOT NULL`, and a hash of its default. */
+  readonly rules?: Readonly<Record<string, string>> | null;
+  /** The enum labels that each column can contain, by their OIDs. */
+  readonly labels?: Readonly<Record<string, Readonly<Record<string, string>>>> | null;
   /** The columns whose default for older rows is in the catalog, until a rewrite stores it. */
   readonly filled?: readonly string[];
   /** The partitions that hold rows, or the table itself, by OID. */
@@ -43,7 +47,7 @@ export interface ChangesPosition {
   /** The server's system ID and timeline. */
   readonly history: string;
   readonly tables: readonly TrackedTable[];
-  /** As of the last poll, which can be later than `lsn`. */
+  /** As of the last poll that left no rows to send again, which can be later than `lsn`. */
   readonly storage?: readonly TableStorage[];
   /** Every transaction whose commit record starts before this LSN has been delivered. */
   readonly lsn: string;

@@ -79,6 +79,7 @@ const RULES: OptionRules<PostgresChangesOptions> = {
 /**
  * Reads the existing rows of tables, and then their changes in commit order, through logical
  * replication. It opens two connections of its own, with the pool's settings and type parsers.
+ * After a migration that fills a new column, it sends the rows again as updates, through a third.
  *
  * @typeParam Tables Maps each table's name to the type of its rows.
  * @throws {StreamError} `invalid-option`

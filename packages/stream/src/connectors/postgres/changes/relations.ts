@@ -63,6 +63,13 @@ export class Relations {
     this.#layouts.delete(relation.oid);
   }
 
+  /** Records the columns that a later snapshot has delivered. */
+  addColumns({ oid, types }: TrackedTable): void {
+    this.tables = this.tables.map((table) =>
+      table.oid === oid ? { ...table, types: { ...types, ...table.types } } : table,
+    );
+  }
+
   definePartition(root: number, { oid, columns, hasFullIdentity }: Relation): void {
     const table = this.tables.find((each) => each.oid === root);
     // Polling the catalog would miss a table that is attached and then detached again.

@@ -1,7 +1,7 @@
 import type { Clock } from "@quorate/runtime";
 import { StreamError } from "../../../base/stream-error.ts";
 import type { ChangeLog, ChangesBatch } from "./change-log.ts";
-import { parseMessage, statusMessage } from "./pgoutput.ts";
+import { type Message, parseMessage, statusMessage } from "./pgoutput.ts";
 import { type ChangesPosition, parseLsn } from "./position.ts";
 import { quoteName, type Session } from "./session.ts";
 
@@ -18,10 +18,18 @@ interface WalEnd {
   readonly atMs: number;
 }
 
+interface StreamBatch extends ChangesBatch {
+  /** The message that follows the batch, if it is held back. */
+  readonly held: Message | undefined;
+}
+
 /** The streaming phase of a replication connection. */
 export class SlotStream {
   /** The number of heartbeats since the server last sent anything, except under backpressure. */
   missedHeartbeats = 0;
+  /** The first message that matches is held back with all later ones, until `release`. */
+  holdsAt: (message: Message) => boolean = () => false;
+  readonly #held: Message[] = [];
   readonly #session: Session;
   readonly #log: ChangeLog;
   readonly #clock: Clock;
@@ -44,7 +52,7 @@ export class SlotStream {
   async *batches(
     { slot, isTemporary }: ChangesPosition,
     publication: string,
-  ): AsyncGenerator<ChangesBatch> {
+  ): AsyncGenerator<StreamBatch> {
     const log = this.#log;
     const options = `proto_version '1', publication_names '${quoteName(publication)}'`;
     const start = `START_REPLICATION SLOT ${quoteName(slot)} LOGICAL 0/0 (${options})`;
@@ -59,7 +67,8 @@ export class SlotStream {
       // A temporary slot cannot be resumed, so it need not wait for checkpoints.
       if (isTemporary) this.acknowledge(log.lsn);
       const hasMore = this.#isBehind || log.isInTransaction;
-      yield { ...this.#take(), hasMore, ...(isCaughtUp && { caughtUpAtMs: end.atMs }) };
+      const [held] = this.#held;
+      yield { ...this.#take(), hasMore, held, ...(isCaughtUp && { caughtUpAtMs: end.atMs }) };
     }
     throw new StreamError("unavailable", "PostgreSQL ended the replication stream");
   }
@@ -72,6 +81,13 @@ export class SlotStream {
     if (this.#end) this.#isBehind = true;
     this.#end = end;
     this.#unreportedPolls++;
+    this.#session.wake();
+  }
+
+  /** Passes on the held messages up to the next that matches `holdsAt`. */
+  release(): void {
+    for (const message of this.#held.splice(0)) this.#pass(message);
+    this.#reported = undefined;
     this.#session.wake();
   }
 
@@ -109,8 +125,13 @@ export class SlotStream {
   #receive(bytes: Buffer): void {
     this.missedHeartbeats = 0;
     const message = parseMessage(bytes);
-    this.#log.add(message);
+    this.#pass(message);
     if (message.kind === "keepalive" && message.needsReply) this.#sendStatus(0n, false);
+  }
+
+  #pass(message: Message): void {
+    if (this.#held.length > 0 || this.holdsAt(message)) this.#held.push(message);
+    else this.#log.add(message);
   }
 
   /** A server that shuts down waits until `flushed` is current, unless it is zero. */

@@ -1,5 +1,4 @@
 import { StreamError } from "../../../base/stream-error.ts";
-import type { PostgresChange } from "./change.ts";
 import type { PublishedTable } from "./publication.ts";
 import { type RowParser, rowParser, type ValueParser } from "./row-parser.ts";
 import { LOCK_NOT_AVAILABLE, quoteName, type Session, sqlStateOf } from "./session.ts";
@@ -67,21 +66,27 @@ async function createSlotAndLock(
   }
 }
 
-/** Yields the published rows of a table as inserts. */
-export async function* readTable(
-  replication: Session,
+/** SQL for the published rows of a table. It ends in a condition, which `AND` can extend. */
+export function selectRows(
   published: PublishedTable,
-  timeMs: number,
-  parserOf: (oid: number) => ValueParser,
   declared?: ReadonlyMap<string, ValueParser>,
-): AsyncGenerator<readonly PostgresChange[]> {
-  const { name: table, types, filter } = published;
-  const columns = Object.keys(types)
+): string {
+  const columns = Object.keys(published.types)
     .filter((name) => declared?.has(name) ?? true)
     .map(quoteName)
     .join();
-  const query = `SELECT ${columns} FROM ${fromItem(published)} WHERE ${filter ?? "true"}`;
-  const changes: PostgresChange[] = [];
+  return `SELECT ${columns} FROM ${fromItem(published)} WHERE (${published.filter ?? "true"})`;
+}
+
+/** Yields the rows of a query as they arrive. */
+export async function* readRows(
+  replication: Session,
+  query: string,
+  table: string,
+  parserOf: (oid: number) => ValueParser,
+  declared?: ReadonlyMap<string, ValueParser>,
+): AsyncGenerator<readonly Record<string, unknown>[]> {
+  const rows: Record<string, unknown>[] = [];
   let parse: RowParser;
   const arrivals = replication.stream(query, {
     onFields(fields) {
@@ -91,11 +96,9 @@ export async function* readTable(
       }));
       parse = rowParser(table, parsers);
     },
-    onRow(tuple) {
-      changes.push({ table, op: "insert", row: parse(tuple), timeMs, isSnapshot: true });
-    },
+    onRow: (tuple) => void rows.push(parse(tuple)),
   });
-  for await (const _ of arrivals) yield changes.splice(0);
+  for await (const _ of arrivals) yield rows.splice(0);
 }
 
 /** Includes partitions, but not the children of plain inheritance, which are not published. */
