@@ -17,7 +17,7 @@ import { SinkBuffer } from "../core/channels/sink-buffer.ts";
 import { SourceInput } from "../core/sources/source-input.ts";
 import type { LayerPieces, OperatorLayer } from "../core/state/layer.ts";
 import { factsOf } from "./program-facts.ts";
-import { MISSING_TIME, TimestampCheck } from "../core/time/timestamp-check.ts";
+import { MISSING_TIME, TimestampCheck } from "../core/operators/timestamp-check.ts";
 import { type UntimedPaths, untimedPaths } from "../graph/untimed-paths.ts";
 import { gateId, layersOf } from "./restored-layers.ts";
 import type { Filling, PagedRows } from "../core/state/row-store.ts";

@@ -93,8 +93,9 @@ export class Reading {
       throw new StreamError("invalid-option", message);
     }
     // This covers the functions that no source awaits, such as the `decode` of a record format.
-    const name = `source ${this.id}`;
-    for (const record of batch.records) rejectPromise(name, record);
+    for (const record of batch.records) {
+      if (record instanceof Promise) rejectPromise(`source ${this.id}`, record);
+    }
   }
 
   #read(): Next | undefined {

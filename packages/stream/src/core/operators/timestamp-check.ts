@@ -1,6 +1,6 @@
 import { programError } from "../../base/check-results.ts";
 import type { Channel } from "../channels/channel.ts";
-import { Operator } from "../operators/operator.ts";
+import { Operator } from "./operator.ts";
 
 /** The timestamp of a record that has none. It equals 0, but differs from a 0 that is assigned. */
 export const MISSING_TIME = -0;
