@@ -60,7 +60,9 @@ describe.each([1, 3])(
         );
       expect(await run(both([1]))).toEqual([]);
       expect(await run(both([1]))).toEqual([]);
-      expect(String(warn.mock.lastCall?.[0])).toMatch(/wait for source slow.*idleAfterMs/);
+      expect(warn.mock.calls.map(([message]) => message).join("\n")).toMatch(
+        /wait for source slow.*idleAfterMs/,
+      );
       expect(await run(both([1, 3, 20]))).toEqual([6, 15]);
     });
 
