@@ -119,7 +119,7 @@ async function* decode<T>(
   intake: Intake,
 ): AsyncGenerator<Decoded<T>> {
   let isAtCut = false;
-  const invalid = new InvalidRecords(
+  const invalid = new InvalidRecords<string>(
     onInvalid && ((...details) => (isAtCut ? undefined : onInvalid(...details))),
   );
   const options = {
