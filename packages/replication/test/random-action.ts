@@ -47,16 +47,6 @@ export function describeGraph(root) {
   return lines.join("\n");
 }
 
-/** Returns the first levels of a value, without shared references. */
-export function unrolled(value, depth = 4) {
-  if (!isObject(value)) return value;
-  if (value instanceof Date) return ["date", value.getTime()];
-  if (isLeaf(value) || value instanceof Set) return [...value];
-  if (depth === 0) return "...";
-  const entries = value instanceof Map ? [...value] : Object.entries(value);
-  return entries.map(([key, child]) => [key, unrolled(child, depth - 1)]);
-}
-
 export function changeRandomly(state, seed) {
   const below = integersOf(seed);
   const pick = (list) => list[below(list.length)];
@@ -99,6 +89,7 @@ export function changeRandomly(state, seed) {
       () => array.map((item, at) => (at === i ? value(2) : item)),
       () => [value(2), ...array.slice(i), ...array.slice(0, j)],
       () => array.toSpliced(i, 1, value(2)),
+      () => array.concat(array, array.toReversed()).slice(i, 40),
     ])();
   }
 

@@ -10,7 +10,7 @@ import { decodeValue, encodeValue } from "../src/replicate/state/state-codec.ts"
 import { deepCopy } from "../src/replicate/state/value-copier.ts";
 import { Submission } from "../src/replicate/rounds/submission.ts";
 import { applyAction } from "./plain-calls.ts";
-import { changeRandomly, describeGraph, integersOf, objectsOf, unrolled } from "./random-action.ts";
+import { changeRandomly, describeGraph, integersOf, objectsOf } from "./random-action.ts";
 
 const FIRST_SEED = 1_000 * Number(process.env["QUORATE_SEED"] ?? 1);
 const STILL = { now: () => 0 };
@@ -85,12 +85,12 @@ test.for(Array.from({ length: 8 }, (_, at) => FIRST_SEED + 10 * at))(
           try {
             const result = changeRandomly(model, seeds[at]);
             deepCopy(model);
-            expected = describeGraph(unrolled(result));
+            expected = describeGraph(result);
           } catch (error) {
             if (!/planned|cannot be replicated/.test(error.message)) throw error;
             model = before;
           }
-          const actual = sent.kind === "returned" ? describeGraph(unrolled(sent.value)) : undefined;
+          const actual = sent.kind === "returned" ? describeGraph(sent.value) : undefined;
           expect(actual, `result in ${seed}: ${sent.message}`).toBe(expected);
         }
         const committed = commit(round, ...overtaken);
@@ -100,6 +100,10 @@ test.for(Array.from({ length: 8 }, (_, at) => FIRST_SEED + 10 * at))(
         expect(states, `state in ${seed}`).toEqual(Array(3).fill(describeGraph(model)));
         const seen = runQuery(replicas[1].state, (state) => objectsOf(state).size);
         expect(seen, `objects of a query in ${seed}`).toBe(objectsOf(model).size);
+        const all = runQuery(replicas[1].state, (state) => [...objectsOf(state)].toReversed());
+        expect(describeGraph(all), `result of a query in ${seed}`).toBe(
+          describeGraph([...objectsOf(model)].toReversed()),
+        );
       }
     }
   },
@@ -230,6 +234,14 @@ test.each([
   ["filter", (s) => (s.rows = s.rows.filter((_, at) => at !== 5_000))],
   ["filter after a push", (s) => s.rows.push(1) && (s.rows = s.rows.filter((_, at) => at > 0))],
   ["a spread", (s) => (s.rows = ["first", ...s.rows, "last"])],
+  ["a page in front", (s) => (s.rows = [...Array(20).keys(), ...s.rows.slice(0, -20)])],
+  ["a rotation", (s) => (s.rows = [...s.rows.slice(3_333), ...s.rows.slice(0, 3_333)])],
+  ["joining two arrays", (s) => (s.both = s.rows.concat(s.page.rows.slice(3)))],
+  ["an array in a new element", (s) => (s.rooms[0] = { rows: [...s.rooms[0].rows, 1] })],
+  [
+    "an array in a mapped element",
+    (s) => (s.rooms = s.rooms.map((room) => ({ rows: room.rows.slice(1) }))),
+  ],
   ["slice in a new object", (s) => (s.page = { ...s.page, rows: s.page.rows.slice(1) })],
   ["shift and push", (s) => s.rows.push(s.rows.shift())],
   ["a change of three bytes", (s) => [0, 5_000, 9_999].map((at) => s.bytes[at]++)],
@@ -240,11 +252,12 @@ test.each([
     return {
       rows: rows(),
       page: { rows: rows() },
+      rooms: [{ rows: rows() }],
       bytes: new Uint8Array(10_000),
       text: "x".repeat(999),
     };
   });
-  expect(applyAction(state, (s) => void change(s)).writes.length).toBeLessThan(100);
+  expect(applyAction(state, (s) => void change(s)).writes.length).toBeLessThan(150);
   change(model);
   expect(describeGraph(state)).toBe(describeGraph(model));
 });

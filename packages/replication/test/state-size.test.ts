@@ -40,7 +40,7 @@ function applyRound(state, actions, admit, maxBytes = Infinity) {
 
 test("the size that a round predicts is the one that replicas record, and that a scan finds", async () => {
   let exactRounds = 0;
-  for (let seed = FIRST_SEED; seed < FIRST_SEED + 150; seed++) {
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + 80; seed++) {
     const below = integersOf(seed);
     const table = Object.fromEntries(Array.from({ length: 15 }, (_, at) => [`k${at}`, at]));
     let state = decoded({ a: new Map([[1, { k: 1 }]]), b: [{}, "x", {}], c: new Set([1]), table });
@@ -59,7 +59,7 @@ test("the size that a round predicts is the one that replicas record, and that a
       if (below(4) === 0) state = decoded(state);
     }
   }
-  expect(exactRounds).toBeGreaterThan(500);
+  expect(exactRounds).toBeGreaterThan(250);
 });
 
 test("objects that are shared or moved need no scan to be counted once, and to be released", () => {

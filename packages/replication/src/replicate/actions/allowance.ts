@@ -20,15 +20,19 @@ export class Allowance {
     this.#quota = quota;
   }
 
-  /** @throws {ReplicationError} `no-space`, `too-large`; never for a call that adds nothing. */
-  admit(growth: Size): void {
+  /**
+   * @param keyBytes The size of the call's idempotency key. It never keeps a call from deleting.
+   * @throws {ReplicationError} `no-space`, `too-large`; never for a call that adds nothing.
+   */
+  admit(change: Size, keyBytes = 0): void {
     const used = this.#used;
+    const growth = { bytes: change.bytes + keyBytes, objects: change.objects };
     if (growth.objects > 0) requireWithinLimit("state", used.objects + growth.objects);
-    if (growth.bytes > 0 && used.bytes + growth.bytes > this.#quota.bytes) {
+    if (change.bytes >= 0 && growth.bytes > 0 && used.bytes + growth.bytes > this.#quota.bytes) {
       const problem = `this call would add ${growth.bytes} bytes, but ${describeUse(used.bytes, this.#quota)}`;
       throw new ReplicationError("no-space", problem);
     }
-    used.add(growth);
+    used.add(change).bytes += keyBytes;
   }
 }
 

@@ -30,7 +30,7 @@ export interface BatchScope {
   readonly timers: Timers;
   readonly timeMs: number;
   readonly output: WriteOutput;
-  readonly allowance?: Allowance | undefined;
+  readonly allowance?: Pick<Allowance, "admit"> | undefined;
   readonly begin: () => Transaction;
   /** Takes random values from the operating system, instead of deriving them from the call's ID. */
   readonly isUnpredictable?: boolean | undefined;

@@ -3,8 +3,9 @@ import { describeValue } from "@quorate/runtime/options/internal";
 import { ReplicationError } from "../../replication-error.ts";
 import { encodeResult, type SentResult } from "../entries/sent-results.ts";
 import { fingerprintOf } from "../keys/fingerprint.ts";
-import type { StoredKey, StoredKeys } from "../keys/stored-keys.ts";
+import { bytesOfKey, type StoredKey, type StoredKeys } from "../keys/stored-keys.ts";
 import { decodeValue } from "../state/state-codec.ts";
+import type { Size } from "../state/state-size.ts";
 import { type BatchScope, type CallResult, runCall } from "./run-call.ts";
 
 /** The keys that the calls of one round see. */
@@ -39,7 +40,8 @@ export function runKeyedCall(scope: BatchScope, position: number, keys: RoundKey
     stored = { key: key!, fingerprint, result: encodeFirstResult(copy), expiresAtMs };
     return scope.keepResult?.(copy);
   };
-  const result = runCall({ ...scope, keepResult }, position);
+  const admit = (change: Size): void => scope.allowance?.admit(change, bytesOfKey(stored!));
+  const result = runCall({ ...scope, keepResult, allowance: { admit } }, position);
   if (result.threw) return result;
   keys.added.set(key!, stored!);
   return { ...result, key: stored };

@@ -180,7 +180,7 @@ export interface ReplicatedStatus {
   readonly learners: readonly string[];
   /** The version of the state; 0 until the cluster has one. */
   readonly version: number;
-  /** The estimated memory of the state and its timers on this node. */
+  /** The estimated memory of the state, its timers and its idempotency keys on this node. */
   readonly stateBytes: number;
   /** The size beyond which calls cannot grow the state: the lowest quota of all members. */
   readonly quotaBytes: number;

@@ -56,7 +56,7 @@ export class StateQuota {
     if (!isSimulated) neighbors.add(this);
   }
 
-  /** The size of the state and its timers. */
+  /** The size of the state, its timers and its idempotency keys. */
   get usedBytes(): number {
     return this.#used().bytes;
   }
@@ -118,7 +118,9 @@ export class StateQuota {
   }
 
   #used(): Size {
-    const { state, timers } = this.#parts.replica;
-    return new Size().add(sizeOfState(state)).add(timers.used);
+    const { state, timers, keys } = this.#parts.replica;
+    const used = new Size().add(sizeOfState(state)).add(timers.used);
+    used.bytes += keys.bytes;
+    return used;
   }
 }

@@ -1,4 +1,4 @@
-import { searchMethod } from "./array-methods.ts";
+import { type Elements, readingMethod } from "./array-methods.ts";
 import { GuardedHandler } from "./draft.ts";
 import { emptyObjectLike, isObject, setProperty } from "./value-kind.ts";
 
@@ -11,11 +11,12 @@ interface Scope {
 
 /** Array methods that can cost as much as the whole array. They run natively on the copy. */
 const WHOLE_ARRAY_METHODS: ReadonlySet<unknown> = new Set([
+  "copyWithin",
+  "fill",
   "filter",
   "flat",
   "flatMap",
   "forEach",
-  "join",
   "map",
   "reduce",
   "reduceRight",
@@ -34,7 +35,7 @@ const SCAN_FRACTION = 1 / 32;
  * Handles the proxy of an object or an array in a query. It reads from the state until the query
  * scans or changes the object, and from a copy afterwards.
  */
-export class LazyCopy extends GuardedHandler<object> {
+export class LazyCopy extends GuardedHandler<object> implements Elements {
   readonly #base: object;
   readonly #scope: Scope;
   #current: object;
@@ -49,8 +50,12 @@ export class LazyCopy extends GuardedHandler<object> {
   }
 
   get length(): number {
+    return this.stored.length;
+  }
+
+  get stored(): readonly unknown[] {
     this.#scope.requireOpen();
-    return (this.#current as unknown[]).length;
+    return this.#current as unknown[];
   }
 
   /** Returns the copy, which the first call makes. */
@@ -67,6 +72,13 @@ export class LazyCopy extends GuardedHandler<object> {
     return (this.#current = copy);
   }
 
+  slice(start: number, end: number): unknown[] {
+    const items = this.stored.slice(start, end);
+    for (let at = 0; at < items.length; at++)
+      if (isObject(items[at])) items[at] = this.at(start + at);
+    return items;
+  }
+
   at(index: number): unknown {
     return this.#current === this.#base ? this.#read(index) : (this.#current as unknown[])[index];
   }
@@ -79,7 +91,7 @@ export class LazyCopy extends GuardedHandler<object> {
     const inherited: unknown = Reflect.get(this.#current, key);
     if (!Array.isArray(base)) return inherited;
     // A search may return early, so it must not start by copying the array.
-    if (!WHOLE_ARRAY_METHODS.has(key)) return searchMethod(key, this, view) ?? inherited;
+    if (!WHOLE_ARRAY_METHODS.has(key)) return readingMethod(key, this, view) ?? inherited;
     return (...args: unknown[]): unknown => {
       const result: unknown = Reflect.apply(inherited as () => unknown, this.fill(), args);
       return result === this.#current ? view : result;

@@ -40,7 +40,10 @@ export class QueryScope implements DraftScope {
   detach<T>(value: T): T {
     if (!isObject(value)) return value;
     const contentsOf = (object: object): object => this.#lazyCopies.get(object)?.fill() ?? object;
-    return new ValueCopier({ contentsOf, lenient: true }).copy(value, "the result");
+    return new ValueCopier({ identify: contentsOf, contentsOf, lenient: true }).copy(
+      value,
+      "the result",
+    );
   }
 
   close(): void {

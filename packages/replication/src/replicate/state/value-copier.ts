@@ -12,6 +12,8 @@ import {
 export interface CopyRules {
   /** Returns an object to use as it is in place of `value`, or `undefined` to copy `value`. */
   readonly keep?: (value: object) => object | undefined;
+  /** Returns one object for all that stand for the same, such as a view and its base. */
+  readonly identify?: (value: object) => object;
   /** Returns the object whose contents are copied in place of those of `value`. */
   readonly contentsOf?: (value: object) => object;
   /** Passes values that cannot be stored through by reference, instead of throwing. */
@@ -83,7 +85,8 @@ export class ValueCopier {
     if (this.#rules.limit) this.#requireRoom(value, this.#rules.limit, parent, key);
     if (isScalar(value)) return this.#count(value);
     if (!isObject(value)) return this.#reject(value, parent, key);
-    const known = this.#rules.keep?.(value) ?? this.#copies?.get(value);
+    const identity = this.#rules.identify?.(value) ?? value;
+    const known = this.#rules.keep?.(value) ?? this.#copies?.get(identity);
     if (known) return known;
     const source = this.#rules.contentsOf?.(value) ?? value;
     const kind = kindOf(source);
@@ -98,7 +101,7 @@ export class ValueCopier {
       copy = emptyLike(source, kind);
       this.#unfilled.push({ source, copy, kind, parent, key });
     }
-    (this.#copies ??= new Map()).set(value, copy);
+    (this.#copies ??= new Map()).set(identity, copy);
     return copy;
   }
 

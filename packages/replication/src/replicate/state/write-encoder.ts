@@ -1,6 +1,6 @@
 import type { ByteWriter } from "../../core/byte-writer.ts";
 import { ReplicationError } from "../../replication-error.ts";
-import { ArrayDraft } from "./array-draft.ts";
+import { type Range, RangeFinder } from "./array-ranges.ts";
 import type { Draft, Writes } from "./draft.ts";
 import { requireWithinLimit } from "./engine-limits.ts";
 import { keyCountOf } from "./object-facts.ts";
@@ -21,8 +21,8 @@ type Fields = Record<string, unknown>;
 
 /** UTF-8 takes at most three bytes for each, so the length fits in one byte. */
 const MAX_SHORT_CHARACTERS = 85;
-/** A new array stops searching the one that it replaces after this many absent elements. */
-const MAX_MISSES = 16;
+/** Byte arrays are compared in blocks of this size, to skip the unchanged ones natively. */
+const BLOCK_BYTES = 4_096;
 /** This many unchanged bytes in a row divide the write to a byte array. */
 const MAX_EQUAL_BYTES = 32;
 
@@ -35,13 +35,20 @@ export class WriteEncoder implements Writes {
   readonly #start: number;
   readonly #maxBytes: number;
   readonly #draftOf: (object: object) => Draft | undefined;
+  readonly #drafts: readonly Draft[];
+  #ranges: RangeFinder | undefined;
   #copier: ValueCopier | undefined;
   #named = 1;
   #created: Map<object, number> | undefined;
   /** New objects whose contents must follow, each with the value that it takes the place of. */
   readonly #unfilled: [object: object, replaced: unknown][] = [];
 
-  constructor({ writer, maxBytes }: WriteOutput, draftOf: (object: object) => Draft | undefined) {
+  constructor(
+    { writer, maxBytes }: WriteOutput,
+    draftOf: (object: object) => Draft | undefined,
+    drafts: readonly Draft[],
+  ) {
+    this.#drafts = drafts;
     this.#writer = writer;
     this.#start = writer.length;
     this.#maxBytes = maxBytes;
@@ -101,6 +108,10 @@ export class WriteEncoder implements Writes {
     if (!ArrayBuffer.isView(contents)) return void this.#begin(OP.time).number(contents.getTime());
     const before = this.target.base as Uint8Array;
     for (let start = 0, end = 0; start < contents.length; start = end) {
+      end = Math.min(start + BLOCK_BYTES, contents.length);
+      const isBlock = start % BLOCK_BYTES === 0;
+      if (isBlock && !Buffer.compare(contents.subarray(start, end), before.subarray(start, end)))
+        continue;
       end = start + 1;
       if (contents[start] === before[start]) continue;
       for (let at = end; at < contents.length && at < end + MAX_EQUAL_BYTES; at++)
@@ -201,48 +212,27 @@ export class WriteEncoder implements Writes {
     });
   }
 
-  /**
-   * An array from `filter`, `slice` or a spread has most elements of the one that it replaces, in
-   * the same order. Those are written as ranges.
-   */
   #fillArray(items: readonly unknown[], replaced: unknown): void {
     requireWithinLimit("array", items.length);
     writeCount(this.#writer, items.length);
     const draft = Array.isArray(replaced) ? this.#draftOf(replaced) : undefined;
-    const source = draft instanceof ArrayDraft ? draft : undefined;
-    let misses = source ? 0 : MAX_MISSES;
-    for (let at = 0, from = 0; at < items.length;) {
-      const found = misses < MAX_MISSES ? source!.base.indexOf(items[at], from) : -1;
-      const count = found === -1 ? 0 : this.#range(source!, found, items, at);
-      if (count > 0) from = found + count;
-      else {
-        misses++;
-        this.#value(items[at]);
-      }
-      at += count || 1;
-    }
+    (this.#ranges ??= new RangeFinder(this.#drafts)).divide(items, draft, (at, range) => {
+      const item = items[at];
+      const isWorthNaming =
+        range && (range.count > 1 || typeof item === "string" || isObject(item));
+      if (isWorthNaming) this.#range(range);
+      else this.#value(item);
+    });
   }
 
-  /** Writes the longest range of `source` that equals `items` from `at`, and returns its length. */
-  #range(source: ArrayDraft, index: number, items: readonly unknown[], at: number): number {
-    const origin = source.originOf(index);
-    if (origin === undefined) return 0;
-    const most = Math.min(items.length - at, source.base.length - index);
-    let count = 0;
-    while (
-      count < most &&
-      Object.is(items[at + count], source.base[index + count]) &&
-      source.originOf(index + count) === origin + count
-    )
-      count++;
-    if (count === 0) return 0;
-    for (let next = at; next < at + count; next++)
-      if (isObject(items[next])) this.change.share(items[next] as object);
+  #range({ source, index, count }: Range): void {
+    for (let at = index; at < index + count; at++)
+      if (isObject(source.base[at])) this.change.share(source.base[at] as object);
+    this.#requireRoom(0);
     this.#writer.byte(WRITE_TAG.range);
     this.#name(source);
-    writeCount(this.#writer, origin);
+    writeCount(this.#writer, source.originOf(index)!);
     writeCount(this.#writer, count);
-    return count;
   }
 
   #requireRoom(bytes: number): void {
