@@ -1,4 +1,4 @@
-import { describeValue, is, type OptionRules, Validator } from "@quorate/runtime/options/internal";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { ConsistentHashingError } from "./consistent-hashing-error.ts";
 
 /** Maximum length of a node name, in UTF-16 code units. */
@@ -6,10 +6,7 @@ const MAX_NAME_LENGTH = 1_024;
 const MAX_WEIGHT = 2 ** 32 - 1;
 const MAX_NODES = 2 ** 20;
 
-/**
- * A node to add to a locator. Any other property throws, because a misspelled `weight` or `zone`
- * would misplace keys without an error.
- */
+/** A node to add to a locator. Other properties are ignored, so it can be a record of your own. */
 export interface NodeSpec {
   /**
    * A unique name: well-formed Unicode of 1 to 1,024 UTF-16 code units. Placement is computed from
@@ -37,14 +34,6 @@ export interface NodeInfo {
   readonly zone?: string;
 }
 
-/** These rules only detect unknown keys. `nodeInfo` checks the values, with distinct codes. */
-const NODE_KEYS: OptionRules<Partial<NodeSpec>> = {
-  name: is.anything,
-  weight: is.anything,
-  zone: is.anything,
-};
-const nodeValidator = new Validator(invalidNode);
-
 /**
  * Validates a node and fills in its default weight.
  *
@@ -56,9 +45,6 @@ export function nodeInfo(spec: string | NodeSpec): NodeInfo {
     throw invalidNode(
       `a node must be a name or { name, weight, zone }, not ${describeValue(spec)}`,
     );
-  }
-  if (Object.keys(spec).some((key) => !Object.hasOwn(NODE_KEYS, key))) {
-    nodeValidator.options<Partial<NodeSpec>>("a hashing node", spec, NODE_KEYS);
   }
   const { name, weight = 1, zone } = spec;
   checkedName(name);

@@ -90,13 +90,10 @@ describe("options", () => {
 });
 
 describe.each(Object.entries(ALL))("%s", (name, create) => {
-  it("rejects misspelled node properties and holes in the list of nodes", () => {
-    expect(() => create([untyped({ name: "a", wieght: 2 })])).toThrow(
-      error("invalid-node", 'unknown option "wieght"'),
-    );
-    expect(() => create([]).add(untyped({ host: "a" }))).toThrow(
-      error("invalid-node", 'unknown option "host"'),
-    );
+  it("accepts a server's record, but no node without a name or hole in the list", () => {
+    const record = { name: "a", host: "10.0.0.1", port: 11211 };
+    expect(create([record]).toJSON()).toEqual(create(["a"]).toJSON());
+    expect(() => create([]).add(untyped({ host: "a" }))).toThrow(error("invalid-node", "name"));
     const sparse = ["a"];
     sparse[2] = "b";
     expect(() => create(sparse)).toThrow(error("invalid-node", "not undefined"));

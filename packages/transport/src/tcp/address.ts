@@ -19,7 +19,8 @@ export interface TcpAddress {
 
 /**
  * An address as options and arguments accept it: `"host:port"`, such as `"db1:7001"` or
- * `"[::1]:7001"`, or `{ host, port }`. An object without `host` means the loopback interface.
+ * `"[::1]:7001"`, or `{ host, port }`. An object with `host` may have fields of your own. One
+ * with only `port` means the loopback interface.
  */
 export type NetworkAddress = string | { readonly host?: string; readonly port: number };
 
@@ -53,8 +54,9 @@ export function toTcpAddress(
     host: is.nonEmptyString,
     port: required(is.integer({ min: use === "listen" ? 0 : 1, max: MAX_PORT })),
   });
-  validator.argument(name, parsed, fields);
   const { host, port } = parsed as Exclude<NetworkAddress, string>;
+  // Without `host`, another field may be meant as the host, which must not become the loopback.
+  validator.argument(name, host === undefined ? parsed : { host, port }, fields);
   return { host: host ?? (use === "listen" ? "127.0.0.1" : "localhost"), port };
 }
 
