@@ -200,6 +200,49 @@ describe.each([
     },
   );
 
+  it.each<[string, (stream: TransportStream) => unknown, string?]>([
+    ["awaits a pipeline", (stream) => pipeline([DATA], toDuplex(stream))],
+    ["only calls pipe", (stream) => void Readable.from([DATA]).pipe(toDuplex(stream))],
+    ["has no duplex", (stream) => stream.write(DATA).then(() => stream.end())],
+    [
+      "reads only a request",
+      async (stream) => {
+        const duplex = toDuplex(stream);
+        await once(duplex, "data");
+        await pipeline([DATA], duplex);
+      },
+      "report.csv",
+    ],
+  ])("is released after a download from a handler that %s", async (_name, handle, request) => {
+    const { alice, bob } = await connect();
+    bob.onStream("download", (_from, stream) => handle(stream));
+    for (let count = 0; count < 3 * LIMITS.maxStreamsPerPeer; count++) {
+      const client = toDuplex(await alice.openStream("bob", "download"));
+      const closed = once(client, "close");
+      const chunks: Buffer[] = [];
+      if (request) client.write(request);
+      await pipeline(client, slowDisk(chunks));
+      await closed;
+      expect(DATA.equals(Buffer.concat(chunks))).toBe(true);
+    }
+  });
+
+  it.each([true, false])("carries a reply to a download (awaited: %s)", async (isAwaited) => {
+    const { alice, bob, roundTrip } = await connect();
+    const reply = Promise.withResolvers<string>();
+    bob.onStream("download", async (_from, stream) => {
+      const duplex = toDuplex(stream);
+      reply.resolve(pipeline([DATA], duplex).then(() => text(duplex)));
+      if (isAwaited) await reply.promise;
+    });
+    const client = toDuplex(await alice.openStream("bob", "download"));
+    await buffer(client);
+    await new Promise(setImmediate);
+    await roundTrip();
+    client.end("stored");
+    expect(await reply.promise).toBe("stored");
+  });
+
   it.each(["write", "end"])("throws at a %s after its automatic end", async (method) => {
     const [near, far] = await (await connect()).open();
     const server = toDuplex(far, ONE_WAY);

@@ -37,6 +37,12 @@ export type FrameKind = (typeof FRAME)[keyof typeof FRAME];
  */
 export const EMPTY_REPLY = 1;
 
+/**
+ * The `number` of a `CREDIT` of 0 bytes from a side that has ended and will not read. Versions up to
+ * 0.3.0 ignore it.
+ */
+export const NO_READER = 1;
+
 /** Added to the size of each frame, so that the number of small frames is bounded too. */
 export const FRAME_OVERHEAD_BYTES = 12;
 

@@ -9,7 +9,7 @@ import {
   type FailureCode,
   failureNumber,
 } from "./failure.ts";
-import { FRAME, FRAME_OVERHEAD_BYTES, type Link, NO_BYTES } from "./frame.ts";
+import { FRAME, FRAME_OVERHEAD_BYTES, type Link, NO_BYTES, NO_READER } from "./frame.ts";
 import type { RemoteLimits, SessionContext } from "./session-context.ts";
 import type { Slice } from "./slice.ts";
 import { StreamPacer } from "./stream-pacer.ts";
@@ -130,6 +130,7 @@ export class StreamTable implements StreamOwner {
         break;
       case FRAME.CREDIT:
         stream.receiveCredit(decodeCredit(payload));
+        if (number === NO_READER) stream.receiveNoReader();
         break;
       case FRAME.END:
         stream.receiveEnd();
@@ -206,7 +207,7 @@ export class StreamTable implements StreamOwner {
     this.#context.drain.runningHandlers++;
     try {
       await handler(this.#peer, stream);
-      stream.onHandled?.();
+      stream.onHandled();
     } catch (error) {
       stream.reset(messageOf(error));
     }

@@ -3,7 +3,7 @@ import { TransportError } from "../transport-error.ts";
 import type { TransportStream } from "../transport-stream.ts";
 import { PAYLOAD, validate } from "../validate.ts";
 import { encodeReason, failureNumber } from "./failure.ts";
-import { EMPTY_REPLY, FRAME, type Link, NO_BYTES } from "./frame.ts";
+import { EMPTY_REPLY, FRAME, type Link, NO_BYTES, NO_READER } from "./frame.ts";
 import type { Slice } from "./slice.ts";
 
 /** Maximum number of pending `write` calls. Further calls reject with `overloaded`. */
@@ -63,7 +63,12 @@ export class WindowedStream implements TransportStream {
   );
 
   /** Called when the handler that accepted this stream has returned, or its promise has resolved. */
-  onHandled: (() => void) | undefined;
+  onHandled: () => void = () => {
+    if (this.#sentEnd && this.#reads.length === 0) this.sendNoReader();
+  };
+  /** Whether the peer has reported that nothing reads this side's output. */
+  isOutputUnread = false;
+  onOutputUnread: (() => void) | undefined;
 
   constructor(id: number, owner: StreamOwner, windowBytes: number, credit: number) {
     this.#id = id;
@@ -165,6 +170,17 @@ export class WindowedStream implements TransportStream {
   receiveCredit(bytes: number): void {
     this.#credit += bytes;
     this.#continueWrites();
+  }
+
+  /** Lets the peer end a stream that it only reads. Data that still arrives stays readable. */
+  sendNoReader(): void {
+    if (this.#receivedEnd || this.#writeFailure) return;
+    this.#owner.link.push(FRAME.CREDIT, NO_READER, this.#id, new Uint8Array(4));
+  }
+
+  receiveNoReader(): void {
+    this.isOutputUnread = true;
+    this.onOutputUnread?.();
   }
 
   /** Whether data is pending, and the peer has granted credit for it. */

@@ -13,8 +13,9 @@ const TOO_LATE = "the stream has ended; to reply this late, pass allowHalfOpen: 
  * does a lost connection, but input whose end has arrived can be read first.
  *
  * The output stays open until `end()`, so a reply can follow the end of the input. It ends
- * automatically if the stream's handler has read the whole input and finishes without any output.
- * `allowHalfOpen: true` prevents that. With `false`, a duplex without output ends with its input.
+ * automatically if the stream's handler has read the whole input and finishes without any output,
+ * and at the end of the input if the peer's handler has finished and left no reader.
+ * `allowHalfOpen: true` prevents both. With `false`, a duplex without output ends with its input.
  *
  * @throws {TransportError} `invalid-option`.
  */
@@ -84,7 +85,14 @@ class StreamDuplex extends Duplex {
     this.on("newListener", (event, listener) => this.#onNewListener(event, listener));
     finished(this, (error) => this.destroy(error ?? undefined));
     if (stream instanceof WindowedStream) {
-      if (allowHalfOpen === undefined) stream.onHandled = () => this.#endIfOneWay();
+      stream.onHandled = () => {
+        if (allowHalfOpen === undefined) this.#endIfOneWay();
+        if (!allowHalfOpen) this.#reportIfUnread(stream);
+      };
+      if (!allowHalfOpen) {
+        stream.onOutputUnread = () => this.#endIfOutputUnread(stream);
+        this.once("end", stream.onOutputUnread);
+      }
       void stream.closed.then((error) => {
         if (stream.hasLostInput) return void this.destroy(error);
         this.#lostBy = error;
@@ -168,6 +176,23 @@ class StreamDuplex extends Duplex {
   #endIfOneWay(): void {
     const mayWrite = this.#hasOutput || this.#hasSource || this.writableLength > 0;
     if (!this.readableEnded || mayWrite || !this.writable) return;
+    this.allowHalfOpen = false;
+    this.end();
+  }
+
+  /** Reports to the peer that a finished handler has left nothing that reads the input. */
+  #reportIfUnread(stream: WindowedStream): void {
+    const report = (): void => {
+      const readers = this.listenerCount("data") + this.listenerCount("readable");
+      if (readers === 0 && !this.isPaused()) stream.sendNoReader();
+    };
+    if (this.writableFinished) report();
+    // Work that the handler has left behind may start to read once its output is complete.
+    else this.once("finish", () => this.readableEnded || setImmediate(report));
+  }
+
+  #endIfOutputUnread(stream: WindowedStream): void {
+    if (!stream.isOutputUnread || !this.readableEnded || this.#hasSource || !this.writable) return;
     this.allowHalfOpen = false;
     this.end();
   }
