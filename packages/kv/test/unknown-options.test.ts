@@ -88,7 +88,6 @@ it.each([
 
 it("scan throws for options that cannot have their effect", async () => {
   await expect(scan(kv, ALL_KEYS, { countOnly: true }).next()).rejects.toThrow('"countOnly"');
-  await expect(scan(kv, ALL_KEYS, { skipCount: false }).next()).rejects.toThrow('"skipCount"');
   await expect(scan(kv, { ...ALL_KEYS, limit: 1 }).next()).rejects.toThrow('"limit"');
 });
 

@@ -24,9 +24,11 @@ export interface ScanOptions extends ReadCallOptions {
 
 const PAGE_KEYS = 1_000;
 const PAGE_BYTES = 1_048_576;
+/** A larger step between two pages may be a restore, after which old revisions prove nothing. */
+const MAX_REVISIONS_PER_PAGE = 1_000_000;
 /** Options of `range`, such as `keysOnly`, are passed on to it. A scan reports no count. */
-type AllOptions = Omit<RangeOptions, "countOnly" | "skipCount" | "revision"> & ScanOptions;
-const { countOnly: _countOnly, skipCount: _skipCount, ...PAGE_RULES } = RANGE_RULES;
+type AllOptions = Omit<RangeOptions, "countOnly" | "revision"> & ScanOptions;
+const { countOnly: _countOnly, ...PAGE_RULES } = RANGE_RULES;
 const { countOnly: _count, limit: _limit, maxBytes: _maxBytes, ...SCAN_KEYS } = RANGE_KEYS;
 export const SCAN_RULES: OptionRules<AllOptions> = {
   ...PAGE_RULES,
@@ -42,7 +44,7 @@ export const SCAN_RULES: OptionRules<AllOptions> = {
  * for await (const { key, value } of scan(client, withPrefix("orders/"))) …
  * ```
  * @throws {KvError} Same as `KvClient.range`, including `compacted` if the store compacts
- *   that revision during the scan.
+ *   that revision during the scan, and keys that the scan has not reached have changed.
  */
 export async function* scan(
   kv: Pick<KvClient, "range">,
@@ -63,6 +65,10 @@ export async function* scan(
   const pinsFirstPage = !revision && !(keys as RangeOptions).revision;
   let remaining = total || Infinity;
   let limit = pageKeys;
+  /** The store's revision at the last page. */
+  let storeRevision = 0;
+  /** The number of keys after the last page. Counted only once writes may lead to a compaction. */
+  let unread: number | undefined;
   const page = async (range: KeyRange): Promise<RangeResult> => {
     if (total) limit = Math.min(limit || Infinity, remaining);
     for (;;) {
@@ -73,6 +79,16 @@ export async function* scan(
         if (code === "future-revision" && pinsFirstPage && options.consistency === "stale") {
           // This page has reached a node that is behind the node of the first page.
           options = { ...options, consistency: "linearizable" };
+          continue;
+        }
+        if (code === "compacted" && pinsFirstPage && options.revision) {
+          const later = await unchangedAt(kv, range, options, unread);
+          if (later === undefined || later - storeRevision > MAX_REVISIONS_PER_PAGE) {
+            const { message, compactRevision = 0 } = error as KvError;
+            const remedy = 'to scan keys that change meanwhile, pass revision: "latest"';
+            throw new KvError(code, `${message}; ${remedy}`, { compactRevision, cause: error });
+          }
+          options = { ...options, revision: later };
           continue;
         }
         // A caller's own `range`, such as one on a state machine, may ignore `maxBytes`.
@@ -93,6 +109,12 @@ export async function* scan(
     // Appending a zero byte gives the smallest key after the page's largest.
     const next = Buffer.concat([ascending.at(-1)!.key, Buffer.of(0)]);
     const passed = { key: rest.key, rangeEnd: next };
+    rest = { ...rest, key: next };
+    storeRevision = result.revision;
+    if (unread !== undefined) unread -= kvs.length;
+    else if (pinsFirstPage && 2 * (storeRevision - options.revision!) >= kvs.length) {
+      unread = await countKeys(kv, rest, options);
+    }
     // A page in descending key order has skipped all the remaining keys.
     const continues =
       target === "key" ? isInKeyOrder : await hasEveryKey(kv, result, passed, options);
@@ -101,8 +123,36 @@ export async function* scan(
       const message = "scan continues its pages in ascending key order; remove sort, or use range";
       throw new KvError("invalid-option", message);
     }
-    rest = { ...rest, key: next };
   }
+}
+
+/** Returns `NaN` if the count fails, which must not fail a scan that may never need it. */
+function countKeys(
+  kv: Pick<KvClient, "range">,
+  { key, rangeEnd }: KeyRange,
+  { revision, consistency, signal, timeoutMs }: RangeOptions,
+): Promise<number> {
+  const options = { revision, consistency, signal, timeoutMs, countOnly: true } as RangeOptions;
+  return kv.range({ key, rangeEnd }, options).then(
+    ({ count }) => count,
+    () => Number.NaN,
+  );
+}
+
+/**
+ * Returns the current revision if the range is the same as at `revision`, where it had `count` keys.
+ * A write shows in a key's revision, and a deletion only in the count.
+ */
+async function unchangedAt(
+  kv: Pick<KvClient, "range">,
+  { key, rangeEnd }: KeyRange,
+  { revision, signal, timeoutMs }: RangeOptions,
+  count: number | undefined,
+): Promise<number | undefined> {
+  if (count === undefined) return undefined;
+  const changes = { minModRevision: revision! + 1, limit: 1, keysOnly: true, signal, timeoutMs };
+  const now = await kv.range({ key, rangeEnd }, changes as RangeOptions);
+  return now.kvs.length === 0 && now.count === count ? now.revision : undefined;
 }
 
 /** Whether a sorted page has every key in `range`, apart from those that were created after it. */

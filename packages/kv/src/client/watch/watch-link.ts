@@ -55,7 +55,9 @@ export class WatchLink implements WatchSource {
   /** When a node last served the watches. */
   #unservedSinceMs: number;
   #lastError: unknown;
+  /** Pending while no node serves the watches, for the earliest of their timeouts. */
   #overdue: Timer | undefined;
+  #overdueAtMs = Infinity;
 
   /** @param currentRevision Reads the store's revision linearizably. */
   constructor(
@@ -109,7 +111,9 @@ export class WatchLink implements WatchSource {
     watch.attachedAtMs = this.#clock.now();
     this.#watches.set(watch.watchId, watch);
     if (this.#connection?.stream) this.#sendWatch(this.#connection, watch);
-    if (!this.#connection?.isServing) this.#failOverdue();
+    const failsAtMs = watch.attachedAtMs + watch.timeoutMs;
+    const isFirstDue = !this.#overdue || failsAtMs < this.#overdueAtMs;
+    if (!this.#connection?.isServing && isFirstDue) this.#checkOverdueAt(failsAtMs);
     // Without a watch, `#run` would clear `#running` before this assignment.
     if (this.#watches.size > 0) this.#running ??= this.#run();
   }
@@ -314,8 +318,14 @@ export class WatchLink implements WatchSource {
         watch.fail(new KvError("unavailable", message, { cause: this.#lastError }));
       } else nextMs = Math.min(nextMs, failsAtMs);
     }
-    if (nextMs === Infinity) return;
-    this.#overdue = this.#clock.setTimer(nextMs - nowMs, () => this.#failOverdue());
+    this.#checkOverdueAt(nextMs);
+  }
+
+  #checkOverdueAt(atMs: number): void {
+    if (atMs === Infinity) return;
+    this.#overdue?.cancel();
+    this.#overdueAtMs = atMs;
+    this.#overdue = this.#clock.setTimer(atMs - this.#clock.now(), () => this.#failOverdue());
   }
 }
 
