@@ -25,7 +25,7 @@ const DEPENDENCY_RULES: OptionRules<LoadBalancerDependencies> = {
 
 /**
  * Creates a load balancer. With an array of endpoints it is usable immediately. Call `start()` to
- * run health checks or to read endpoints from an `AsyncIterable`.
+ * run health checks before the first request, or to read endpoints from an `AsyncIterable`.
  *
  * @throws {LoadBalancerError} `invalid-option`
  *

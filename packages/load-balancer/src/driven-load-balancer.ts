@@ -64,7 +64,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
   #starting: Promise<void> | undefined;
   /** Releases a `start()` that is waiting for the first snapshot. */
   #interruptStart: (() => void) | undefined;
-  #isStarted = false;
+  #isChecking = false;
   #isStopped = false;
 
   constructor(options: CheckedOptions, { clock, random, probe }: Dependencies) {
@@ -127,7 +127,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
     const endpoints = checkEndpoints(inputs);
     this.#snapshot = endpoints;
     this.#core.update(endpoints, this.clock.now());
-    if (this.#isStarted && !this.#isStopped) this.#checks?.watch(endpoints);
+    if (this.#isChecking && !this.#isStopped) this.#checks?.watch(endpoints);
   }
 
   get endpoints(): readonly EndpointStatus[] {
@@ -262,6 +262,8 @@ export class DrivenLoadBalancer implements LoadBalancer {
   }
 
   #open(context: PickContext | undefined, queueMs: number): OpenPick {
+    // A program that never calls `start()` may not call `stop()` either, and must still exit.
+    if (!this.#isChecking) this.#startChecks(false);
     const nowMs = this.clock.now();
     this.attempts.picked(nowMs);
     let slot: number;
@@ -283,6 +285,13 @@ export class DrivenLoadBalancer implements LoadBalancer {
     this.#probes?.send(nowMs);
     const endpoint = this.#core.fleet.endpoints[slot] as Endpoint;
     return new OpenPick(this, endpoint, slot, nowMs, queueMs, this.#core.lastWasTrial, isRetry);
+  }
+
+  #startChecks(keepsAlive: boolean): void {
+    this.#isChecking = true;
+    if (!this.#checks || this.#isStopped) return;
+    this.#checks.keepsAlive = keepsAlive;
+    this.#checks.watch(this.#snapshot);
   }
 
   #checkRunning(): void {
@@ -332,9 +341,8 @@ export class DrivenLoadBalancer implements LoadBalancer {
 
   async #start(): Promise<void> {
     if (this.#isStopped) return;
-    this.#isStarted = true;
-    if (this.#source === undefined) this.#checks?.watch(this.#snapshot);
-    else await this.#readFirstSnapshot(this.#source);
+    this.#startChecks(true);
+    if (this.#source) await this.#readFirstSnapshot(this.#source);
     if (!this.#isStopped) this.#scheduleWake();
   }
 

@@ -62,8 +62,8 @@ export interface SnapshotIterator<Input = Endpoint> extends AsyncIterator<readon
 }
 
 /**
- * Options for `createLoadBalancer`. Only the endpoints can change later. An unknown option throws,
- * and so does one that another option disables. An endpoint may have properties of your own.
+ * Options for `createLoadBalancer`. Only the endpoints can change later. An unknown option throws.
+ * An endpoint may have properties of your own.
  *
  * @typeParam Input The form of the endpoints. Use `Endpoint` to require a host and a port.
  */
@@ -80,11 +80,11 @@ export interface LoadBalancerOptions<Input extends EndpointInput = EndpointInput
   /** The zone of this client. Its endpoints are preferred while enough of them are healthy. */
   readonly localZone?: string;
   /**
-   * If less than this percentage of the endpoints is healthy, unhealthy ones are also used (panic
-   * mode). With a `localZone`, that must hold both inside and outside it. With 0, an unhealthy
-   * endpoint is never used, not even as the last resort of a retry. From 0 to 100.
+   * If less than this percentage of the endpoints is healthy, unhealthy ones also get requests,
+   * including writes (panic mode). With 0, an unhealthy endpoint is never used, not even as the
+   * last resort of a retry. From 0 to 100.
    *
-   * @default 50
+   * @default only if no endpoint is healthy
    */
   readonly panicThresholdPercent?: number;
   /**
@@ -94,7 +94,7 @@ export interface LoadBalancerOptions<Input extends EndpointInput = EndpointInput
    * @default 1.4
    */
   readonly overprovisioningFactor?: number;
-  /** Active health checks, which run after `start()`. @default off */
+  /** Active health checks, which run from `start()` or the first request. @default off */
   readonly healthCheck?: HealthCheckOptions;
   /** Ejects endpoints based on the outcomes of requests. @default on */
   readonly outlierDetection?: OutlierOptions | false;
@@ -106,12 +106,12 @@ export interface LoadBalancerOptions<Input extends EndpointInput = EndpointInput
   readonly hedge?: HedgeOptions;
   /** Limits the requests in flight to all endpoints together. @default unlimited */
   readonly concurrency?: ConcurrencyOptions;
-  /** The queue at the concurrency limit. Requires `concurrency`. */
+  /** The queue at the concurrency limit. Applies only with `concurrency`. */
   readonly pending?: PendingOptions;
   /**
    * Load shedding. Element `p` is the fraction of the concurrency limit, from 0 to 1, at which
-   * requests of priority `p` are shed. Priorities beyond the end use the last element. Requires
-   * `concurrency`. Off by default.
+   * requests of priority `p` are shed. Priorities beyond the end use the last element. Applies only
+   * with `concurrency`. Off by default.
    */
   readonly shedAbove?: readonly number[];
 }

@@ -168,32 +168,15 @@ const CONTEXT_KEYS = is.options<PickContext>({
 export function checkOptions(options: LoadBalancerOptions): CheckedOptions {
   const checked = validate.options("createLoadBalancer", options, RULES);
   const { policy = "adaptive" } = checked;
-  checkConflicts(checked);
+  const { limit, adaptive }: { limit?: number; adaptive?: object } = checked.concurrency ?? {};
+  if (limit !== undefined && adaptive)
+    throw conflict("concurrency.adaptive", "with concurrency.limit", "remove one of them");
   return { ...checked, policy: checkPolicy(policy) };
 }
 
-/** The error for an option that another option disables. */
+/** The error for an option that contradicts another, or that can never take effect. */
 export function conflict(option: string, reason: string, remedy: string): LoadBalancerError {
   return new LoadBalancerError("invalid-option", `${option} has no effect ${reason}; ${remedy}`);
-}
-
-function checkConflicts(options: LoadBalancerOptions): void {
-  const { concurrency, retry, hedge, outlierDetection } = options;
-  const { limit, adaptive }: { limit?: number; adaptive?: object } = concurrency ?? {};
-  for (const name of ["pending", "shedAbove"] as const) {
-    if (options[name] && !concurrency)
-      throw conflict(name, "without concurrency", "set a limit there, or remove it");
-  }
-  if (limit !== undefined && adaptive)
-    throw conflict("concurrency.adaptive", "with concurrency.limit", "remove one of them");
-  if (retry?.maxAttempts === 1 && (hedge || retry.backoffMs)) {
-    const name = hedge ? "hedge" : "retry.backoffMs";
-    throw conflict(name, "with retry.maxAttempts: 1", "allow two attempts, or remove it");
-  }
-  const { maxEjectionPercent, ...others } = outlierDetection || {};
-  const [unused] = Object.entries(others).find(([, value]) => value) ?? [];
-  if (maxEjectionPercent === 0 && unused)
-    throw conflict(`outlierDetection.${unused}`, "with maxEjectionPercent: 0", "remove it");
 }
 
 /**

@@ -564,7 +564,10 @@ describe("unavailable endpoints", () => {
   });
 
   it("are skipped in panic mode while another endpoint is reachable", () => {
-    const { balancer } = setUp([...two, endpoint("c")], { policy: "round-robin" });
+    const { balancer } = setUp([...two, endpoint("c")], {
+      policy: "round-robin",
+      panicThresholdPercent: 50,
+    });
     for (const affinity of "aaaaabbbbb") balancer.pick({ affinity }).done(REFUSED);
     expect(shares(balancer, 9)).toEqual({ c: 9 });
     expect(balancer.metrics().panic).toBe(true);
@@ -572,6 +575,15 @@ describe("unavailable endpoints", () => {
 });
 
 describe("lifecycle", () => {
+  it("without start(), the first request starts the health checks", async () => {
+    const check = async ({ id }) => new Response("", { status: id === "a" ? 503 : 200 });
+    const { balancer, clock } = setUp([endpoint("a"), endpoint("b")], { healthCheck: { check } });
+    balancer.pick().done(SUCCESS);
+    await clock.advance(20_000);
+    expect(balancer.endpoints.map(({ state }) => state)).toEqual(["unhealthy", "healthy"]);
+    await balancer.stop();
+  });
+
   it("stop() releases a waiting start(), and lets a request in flight finish", async () => {
     const never = { [Symbol.asyncIterator]: () => ({ next: () => new Promise<never>(() => {}) }) };
     const { balancer } = setUp(never);

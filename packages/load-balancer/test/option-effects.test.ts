@@ -68,19 +68,10 @@ it("prequal counts requests in flight relative to weight", () => {
 });
 
 it.each([
-  ["pending", { pending: { max: 5 } }],
-  ["shedAbove", { shedAbove: [1, 0.5] }],
   ["concurrency.adaptive", { concurrency: { limit: 5, adaptive: {} } }],
-  ["hedge", { hedge: {}, retry: { maxAttempts: 1 } }],
-  ["retry.backoffMs", { retry: { maxAttempts: 1, backoffMs: 5 } }],
-  [
-    "outlierDetection.consecutiveErrors",
-    { outlierDetection: { maxEjectionPercent: 0, consecutiveErrors: 2 } },
-  ],
-  ["affinity.attributes", {}, { affinity: { header: "user", attributes: "; Secure" } }],
   ["affinity.cookie", {}, { affinity: { header: "user", cookie: "server" } }],
   ["pool.headersTimeout", {}, { pool: { headersTimeout: 1_000 } }],
-])("%s is rejected where another option disables it", (name, options, proxyOptions?) => {
+])("%s is rejected where another option contradicts it", (name, options, proxyOptions?) => {
   expect(() => createProxyHandler(create(options), proxyOptions)).toThrow(
     expect.objectContaining({
       code: "invalid-option",
@@ -92,7 +83,9 @@ it.each([
 it.each([
   { concurrency: { limit: 5 }, pending: { max: 5 }, shedAbove: [1], hedge: {} },
   { slowStart: { windowMs: 1_000 }, policy: "maglev" },
-  { outlierDetection: { maxEjectionPercent: 0 } },
-])("options that work together are accepted (%#)", (options) => {
-  expect(() => create(options)).not.toThrow();
+  { outlierDetection: { maxEjectionPercent: 0, consecutiveErrors: 2 } },
+  { concurrency: undefined, pending: { max: 0 }, shedAbove: [0] },
+  { hedge: {}, retry: { maxAttempts: 1, backoffMs: 5 } },
+])("a feature can be turned off while its settings stay (%#)", (options) => {
+  expect(() => create(options).pick({ priority: 0 })).not.toThrow();
 });

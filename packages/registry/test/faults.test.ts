@@ -32,7 +32,9 @@ describe("callbacks that misbehave", () => {
     ["throws a string", throwing("no database"), "critical", "no database"],
     ["throws undefined", throwing(undefined), "critical", "threw undefined"],
     ["throws a bare object", throwing(Object.create(null)), "critical", "threw an object"],
-    ["returns a Response", () => new Response(), "critical", "not a Response"],
+    ["returns status 200", () => new Response("up"), "passing", ""],
+    ["returns status 503", () => new Response("down", { status: 503 }), "critical", "status 503"],
+    ["returns a Map", () => new Map(), "critical", "must return nothing"],
     ["returns false", () => false, "critical", "returned false"],
     ["returns true", () => true, "passing", ""],
   ])("a check that %s has a defined result", async (_, check, health, note) => {

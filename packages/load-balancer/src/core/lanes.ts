@@ -133,7 +133,7 @@ export class Lanes {
 
   /** @param retryOnly Unhealthy endpoints that do not count toward any share. */
   rebuild(members: readonly LaneMember[], retryOnly: readonly LaneMember[]): void {
-    const { panicThresholdPercent = 50, localZone } = this.#options;
+    const { panicThresholdPercent, localZone } = this.#options;
     const { occupied, plans, active, panic } = this.#layOut(members);
     this.#members = members;
     this.panic = panic;
@@ -151,7 +151,7 @@ export class Lanes {
     this.replaceable = new Set(replaceable.length <= MAX_REPLACEABLE ? replaceable : []);
     const standby = plans.filter(({ share }) => share === 0).map(({ slots }) => slots);
     this.candidateGroups = [active.flatMap(({ slots }) => slots), ...standby];
-    const others = panicThresholdPercent > 0 ? [...members, ...retryOnly] : [];
+    const others = panicThresholdPercent === 0 ? [] : [...members, ...retryOnly];
     const usable = slotsOf(others.filter((member) => member.usable));
     this.retrySlots = [...new Set([...this.candidateGroups.flat(), ...usable])];
     this.#activate(active);
@@ -159,19 +159,16 @@ export class Lanes {
   }
 
   #layOut(members: readonly LaneMember[]): Layout {
-    const { overprovisioningFactor = 1.4, panicThresholdPercent = 50 } = this.#options;
+    const { overprovisioningFactor = 1.4, panicThresholdPercent } = this.#options;
     const priorities = [...new Set(members.map(({ priority }) => priority))].sort((a, b) => a - b);
     const groups = priorities.map((priority) => members.filter((m) => m.priority === priority));
     const health = groups.map((group) => ({
       healthy: group.filter((member) => member.healthy).length,
       total: group.length,
     }));
-    const loads = priorityLoads(health, overprovisioningFactor, panicThresholdPercent).map(
-      ({ percent, panic }, at) => ({
-        percent,
-        panic: panic && !this.#hasHealthyZone(groups[at]!, panicThresholdPercent),
-      }),
-    );
+    // By default, panic mode starts only when no endpoint is healthy.
+    const threshold = panicThresholdPercent ?? (members.some(({ healthy }) => healthy) ? 0 : 100);
+    const loads = priorityLoads(health, overprovisioningFactor, threshold);
     const byHealth = loads.flatMap(({ percent, panic }, at) =>
       this.#splitByZone(groups[at] as readonly LaneMember[], panic).map((plan) => ({
         ...plan,
@@ -188,16 +185,6 @@ export class Lanes {
       active,
       panic: loads.some(({ panic, percent }) => panic && percent > 0),
     };
-  }
-
-  /** Whether the local zone, or the others together, can take over so that no panic is needed. */
-  #hasHealthyZone(group: readonly LaneMember[], thresholdPercent: number): boolean {
-    return Map.groupBy(group, this.#isLocal)
-      .values()
-      .some(
-        (part) =>
-          100 * part.filter(({ healthy }) => healthy).length >= thresholdPercent * part.length,
-      );
   }
 
   readonly #isLocal = ({ zone }: LaneMember): boolean =>
@@ -292,8 +279,8 @@ function spillOver(
 }
 
 /**
- * Panic mode spreads the load over unhealthy endpoints to protect the healthy ones. An unreachable
- * endpoint cannot take any load, so it is used only if no endpoint is reachable.
+ * Panic mode spreads the load over unhealthy endpoints. An unreachable one cannot take any load, so
+ * it is used only if no endpoint is reachable.
  */
 function panicCandidates(group: readonly LaneMember[]): readonly LaneMember[] {
   const usable = group.filter((member) => member.usable);

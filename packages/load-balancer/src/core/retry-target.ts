@@ -37,7 +37,8 @@ export class RetryTarget {
    * 1. An available endpoint that the policy picks, starting with `drawn`.
    * 2. The least busy available candidate, from another zone or priority if necessary. One that
    *    is avoided counts as busier than all others. With a key, a hash takes the place of load.
-   * 3. The endpoint that was found unavailable longest ago, even if it is ejected or unhealthy.
+   * 3. The candidate that was found unavailable longest ago, or else such an endpoint that is
+   *    ejected or unhealthy.
    * 4. `drawn` if it is available, otherwise the same as 3 without exclusions.
    */
   choose(drawn: number, exclude: ReadonlySet<string>, nowMs: number, context: PickContext): number {
@@ -58,9 +59,15 @@ export class RetryTarget {
 
   /** Step 3 of `choose`. Returns -1 if every endpoint that a retry may use is excluded. */
   lastResort(exclude: ReadonlySet<string>): number {
+    const { candidateGroups, retrySlots, panic } = this.#lanes;
+    const healthy = panic ? -1 : this.#longestAgo(candidateGroups.flat(), exclude);
+    return healthy >= 0 ? healthy : this.#longestAgo(retrySlots, exclude);
+  }
+
+  #longestAgo(slots: readonly number[], exclude: ReadonlySet<string>): number {
     let best = -1;
     let bestAtMs = Infinity;
-    for (const slot of this.#lanes.retrySlots) {
+    for (const slot of slots) {
       const { endpoint, unavailableAtMs } = this.#members[slot] as Member;
       if (unavailableAtMs >= bestAtMs || exclude.has(endpoint.id)) continue;
       best = slot;

@@ -1,4 +1,5 @@
 import { type Clock, withTimeout, type Random, type Timer } from "@quorate/runtime";
+import { consumeStatus, isResponse } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Endpoint } from "../endpoint.ts";
@@ -30,6 +31,8 @@ export class ActiveChecks {
   readonly #random: Random;
   readonly #onVerdict: Verdict;
   readonly #checked = new Map<string, Checked>();
+  /** Whether the wait for the next check keeps the process alive. */
+  keepsAlive = true;
 
   constructor(options: HealthCheckOptions, clock: Clock, random: Random, verdict: Verdict) {
     this.#options = {
@@ -75,6 +78,7 @@ export class ActiveChecks {
       delayMs,
       () => void outsideTraces(() => this.#run(checked)),
     );
+    checked.timer.setKeepsAlive?.(this.keepsAlive);
   }
 
   async #run(checked: Checked): Promise<void> {
@@ -98,6 +102,7 @@ export class ActiveChecks {
       if (typeof result === "function") {
         return "the check returned a function; pass httpCheck() or tcpCheck() with the parentheses";
       }
+      if (isResponse(result)) return consumeStatus(result);
       return result === false ? "the check returned false" : undefined;
     } catch (error) {
       return messageOf(error);

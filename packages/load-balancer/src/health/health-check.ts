@@ -2,10 +2,13 @@ import type { Endpoint } from "../endpoint.ts";
 
 /**
  * Checks one endpoint. Resolves if it is healthy, and otherwise rejects with the reason. Resolving
- * with `false` also fails the check. The signal aborts on timeout or when the endpoint is removed,
- * and the result is then ignored.
+ * with `false`, or with a `Response` whose status is not 2xx, also fails the check. The signal
+ * aborts on timeout or when the endpoint is removed, and the result is then ignored.
  */
-export type HealthCheck = (endpoint: Endpoint, signal: AbortSignal) => Promise<void>;
+export type HealthCheck = (
+  endpoint: Endpoint,
+  signal: AbortSignal,
+) => Promise<void | boolean | Pick<Response, "ok" | "status">>;
 
 /** Options for active health checks. */
 export interface HealthCheckOptions {

@@ -21,7 +21,7 @@ import {
   redirect,
   rejectDotSegments,
 } from "./ambiguous-path.ts";
-import { type DrainedServer, drainServer } from "./drain-server.ts";
+import { type DrainedServer, waitForClients } from "./drain-server.ts";
 import { endAfterUpload, RefusedRequest, sendError } from "./error-response.ts";
 import { Exchange, type ExchangeContext } from "./exchange.ts";
 import { type RequestParts, runRequestHook } from "./hooks.ts";
@@ -144,9 +144,14 @@ export class Forwarder {
    */
   async drain(server: DrainedServer): Promise<void> {
     for (const exchange of this.#inFlight) exchange.disableKeepAlive();
-    const drained = drainServer(server, this.#context.clock, this.#settings.drainTimeoutMs, () => {
-      for (const exchange of this.#inFlight.filter((one) => one.isEndless)) exchange.terminate();
-    });
+    const drained = waitForClients(
+      server,
+      this.#context.clock,
+      this.#settings.drainTimeoutMs,
+      () => {
+        for (const exchange of this.#inFlight.filter((one) => one.isEndless)) exchange.terminate();
+      },
+    );
     const counted = drained.then((count) => (this.#lateConnections += count));
     this.#draining = Promise.all([this.#draining, counted]);
     await counted;

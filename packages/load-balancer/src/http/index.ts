@@ -18,6 +18,7 @@
  */
 import { checkPeerVersion } from "@quorate/runtime/peer-version/internal";
 
+export { drainServer } from "./drain-server.ts";
 export { type FastifyLike, fastifyProxy, type FastifyProxyOptions } from "./fastify-proxy.ts";
 export type { UpstreamRequest, UpstreamResponse } from "./hooks.ts";
 export type { ForwardingOptions, ProxyHandlerOptions } from "./options.ts";

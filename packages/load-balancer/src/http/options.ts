@@ -248,9 +248,7 @@ function resolveAffinity(affinity: SessionAffinity): SessionAffinity {
   if (!entries.some(([key]) => key === "cookie" || key === "header")) {
     throw new LoadBalancerError("invalid-option", "affinity must have a cookie or a header");
   }
-  const { cookie, attributes, header } = Object.fromEntries(entries);
-  if (attributes && !cookie)
-    throw conflict("affinity.attributes", "without affinity.cookie", "remove it");
+  const { cookie, header } = Object.fromEntries(entries);
   if (cookie && header)
     throw conflict("affinity.cookie", "with affinity.header", "remove one of them");
   return Object.fromEntries(entries) as SessionAffinity;

@@ -5,10 +5,9 @@ import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import type { BalancerMetrics } from "../balancer-metrics.ts";
 import type { LoadBalancer } from "../load-balancer.ts";
 import { LoadBalancerError, validate } from "../load-balancer-error.ts";
-import { askToLeave, type DrainedServer } from "./drain-server.ts";
+import { askToLeave, DRAINED_SERVER, type DrainedServer } from "./drain-server.ts";
 import { Forwarder } from "./forwarder.ts";
 import { type ProxyHandlerOptions, resolveOptions } from "./options.ts";
-import { trackSockets } from "./server-sockets.ts";
 import { listenForUpgrades, serveUpgrade } from "./upgrade.ts";
 
 /** Replaceable dependencies of a proxy handler. */
@@ -49,7 +48,6 @@ export interface ReverseProxy extends ProxyHandler, AsyncDisposable {
 
 const BALANCER = is.object("a LoadBalancer", ["pick", "onChange"]);
 const SERVER = is.object("an HTTP server", ["on", "off"]);
-const DRAINED_SERVER = is.object("an HTTP/1.1 server", ["close", "closeIdleConnections"]);
 const DEPENDENCY_RULES: OptionRules<ProxyHandlerDependencies> = {
   clock: is.clock(),
 };
@@ -98,7 +96,6 @@ export function createProxyHandler(
     };
   };
   const close = (): Promise<void> => forwarder.close();
-  trackSockets();
   forwarders.set(handler, forwarder);
   const lifecycle = { close, stop: close, [Symbol.asyncDispose]: close };
   const metrics = (): BalancerMetrics => balancer.metrics();

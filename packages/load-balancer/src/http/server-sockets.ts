@@ -1,6 +1,6 @@
 /**
- * Tracks the sockets of HTTP servers, which Node.js does not list. The proxy may first see its
- * server when it is drained, so it learns of connections from a diagnostics channel.
+ * Tracks the sockets of HTTP servers, which Node.js does not list. A server may first be seen when
+ * it is drained, so connections come from a diagnostics channel, at no cost per request.
  */
 import { subscribe } from "node:diagnostics_channel";
 import type { Server as HttpServer } from "node:http";
@@ -9,13 +9,8 @@ import { Server as TlsServer } from "node:tls";
 
 /** By server. A TLS socket replaces its TCP socket after the handshake. */
 const sockets = new WeakMap<object, Set<Socket>>();
-let isTracking = false;
 
-/** Tracks the connections that are accepted from now on, at no cost per request. */
-export function trackSockets(): void {
-  if (!isTracking) subscribe("net.server.socket", accepted);
-  isTracking = true;
-}
+subscribe("net.server.socket", accepted);
 
 /**
  * Closes the connections that have no request in progress, including those that never had one.

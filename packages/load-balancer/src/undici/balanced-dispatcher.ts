@@ -1,7 +1,7 @@
 import type { EventEmitter } from "node:events";
 import { systemClock } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options/internal";
-import { Agent, Dispatcher, errors, type Pool } from "undici";
+import { Agent, Dispatcher, errors, getGlobalDispatcher, type Pool } from "undici";
 import type { BalancerMetrics } from "../balancer-metrics.ts";
 import type { Endpoint } from "../endpoint.ts";
 import { endpointOrigin } from "../endpoint-origin.ts";
@@ -30,7 +30,8 @@ export interface BalancedDispatcherOptions extends BalanceOptions {
    * Dispatcher for requests to other hosts, such as the target of a redirect. `pool` does not apply
    * to them. Closing the balanced dispatcher does not close this one.
    *
-   * @default an undici `Agent` that uses HTTP/1.1, closed with the balanced dispatcher
+   * @default the process's global dispatcher if it is not a plain `Agent`, as with
+   * `NODE_USE_ENV_PROXY`; otherwise an `Agent` that uses HTTP/1.1, closed with this dispatcher
    */
   readonly external?: Pick<Dispatcher, "dispatch">;
 }
@@ -103,6 +104,7 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
   /** Closing pools, and requests that have had to wait outside a pool. */
   readonly #pending = new Set<PendingWork>();
   readonly #unsubscribe: () => void;
+  readonly #inherited = inheritedDispatcher();
   #defaultExternal: Agent | undefined;
   #closed = false;
   #destroyed = false;
@@ -227,8 +229,8 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
   #sendExternal(request: Dispatcher.DispatchOptions, handler: CallerHandler): boolean {
     const { external } = this.#options;
     if (external) return external.dispatch(request, handler);
-    this.#defaultExternal ??= new Agent({ allowH2: false });
-    return this.#defaultExternal.dispatch(withOwnFormData(request), handler);
+    const dispatcher = this.#inherited ?? (this.#defaultExternal ??= new Agent({ allowH2: false }));
+    return dispatcher.dispatch(withOwnFormData(request), handler);
   }
 
   #poolOf(endpoint: Endpoint): EndpointPool {
@@ -267,6 +269,17 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
     this.#pending.add(work);
     void work.finished.then(() => this.#pending.delete(work));
   }
+}
+
+/** The latest global dispatcher that was not a balanced one. */
+let processDispatcher: Dispatcher | undefined;
+
+/** Returns the dispatcher that the process has chosen for its requests, such as a proxy's. */
+function inheritedDispatcher(): Dispatcher | undefined {
+  const current = getGlobalDispatcher();
+  if (!(current instanceof PooledDispatcher)) processDispatcher = current;
+  // The default one may belong to Node's copy of undici, so `instanceof` would miss it.
+  return processDispatcher?.constructor.name === "Agent" ? undefined : processDispatcher;
 }
 
 function promiseOrCallback(

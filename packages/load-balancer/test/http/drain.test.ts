@@ -14,6 +14,7 @@ import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import {
   createProxyHandler,
   drainProxy,
+  drainServer,
   type ReverseProxy,
   fastifyProxy,
 } from "../../src/http/index.ts";
@@ -335,4 +336,40 @@ it.each([
   await Promise.all([proxy.close(), clock.advance(limitMs), stuck]);
   const warning = expect.stringMatching(/\(proxied requests: 1\); drainTimeoutMs/);
   expect(warnings).toEqual(Array.from({ length: count }, () => warning));
+});
+
+describe("drainServer", () => {
+  async function backend() {
+    const server = createServer(({ url }, response) => url === "/held" || response.end("done"));
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const clock = new VirtualClock();
+    const drain = () => drainServer(server, { drainTimeoutMs: LIMIT_MS }, { clock });
+    return { server, clock, drain, port: (server.address() as AddressInfo).port };
+  }
+
+  it("serves a connection that is being reused once more, and then resolves", async () => {
+    const { drain, port } = await backend();
+    const socket = await idle(port);
+    const drained = drain();
+    expect(await send(socket, "/", "POST")).toMatch(LAST_RESPONSE);
+    await drained;
+    expect(warnings).toEqual([]);
+  });
+
+  it("closes idle and unused connections first, and cuts a request after twice its limit", async () => {
+    const { server, clock, drain, port } = await backend();
+    const unused = connect(port, "127.0.0.1").resume();
+    await once(server, "connection");
+    const [used, busy] = [await idle(port), await idle(port)];
+    const cut = send(busy, "/held").catch(() => "cut");
+    await once(server, "request");
+    const closed = Promise.all([once(used, "close"), once(unused, "close")]);
+    const drained = drain();
+    await clock.advance(LIMIT_MS);
+    await closed;
+    await clock.advance(LIMIT_MS);
+    await drained;
+    expect(await cut).toBe("cut");
+    expect(warnings).toEqual([expect.stringMatching(/DRAIN_INCOMPLETE.*open connections: 1/)]);
+  });
 });

@@ -1,4 +1,5 @@
 import { type Clock, withTimeout, type Random, type Timer } from "@quorate/runtime";
+import { consumeStatus, isResponse } from "@quorate/runtime/internal";
 import { describeValue, messageOf } from "@quorate/runtime/options/internal";
 import { CheckResults, type Thresholds } from "../core/check-results.ts";
 import { type CheckReport, checkReport } from "../instance.ts";
@@ -7,10 +8,12 @@ import { type CheckReport, checkReport } from "../instance.ts";
 export interface Check extends Thresholds {
   /**
    * Resolve with nothing or `true` for `passing`, and with `{ warning }` for `warning`. Resolve with
-   * `false` or throw for `critical`. At the timeout, `signal` aborts and the check fails, even if it
-   * is still running.
+   * `false` or throw for `critical`. A `Response` passes if its status is 2xx. At the timeout,
+   * `signal` aborts and the check fails, even if it is still running.
    */
-  readonly check: (signal: AbortSignal) => Promise<{ readonly warning: string } | boolean | void>;
+  readonly check: (
+    signal: AbortSignal,
+  ) => Promise<{ readonly warning: string } | Pick<Response, "ok" | "status"> | boolean | void>;
   /**
    * Delay between the end of one run and the start of the next, in ms, with ±10% jitter.
    *
@@ -83,12 +86,16 @@ export class RunningCheck {
   }
 }
 
-/** Checks written in JavaScript may return anything, such as a `Response`. */
+/** Checks written in JavaScript may return anything. */
 function toReport(result: unknown): CheckReport {
   if (result === false) return checkReport("critical", "the check returned false");
   if (!result || result === true) return checkReport("passing", "");
+  if (isResponse(result)) {
+    const failure = consumeStatus(result);
+    return checkReport(failure ? "critical" : "passing", failure ?? "");
+  }
   const { warning } = result as { readonly warning?: unknown };
   if (typeof warning === "string") return checkReport("warning", warning);
-  const note = `the check must return nothing, a boolean or { warning }, not ${describeValue(result)}`;
+  const note = `the check must return nothing, a boolean, a Response or { warning }, not ${describeValue(result)}`;
   return checkReport("critical", note);
 }
