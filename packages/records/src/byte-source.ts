@@ -67,11 +67,14 @@ export async function* chunksOf(
   }
 }
 
+const FIRST_BUFFER_BYTES = 16 * 1_024;
+
 /** Reads the given number of bytes, or fewer at the end of the source. */
 export async function readUpTo(source: ByteSource, bytes: number): Promise<Buffer> {
-  const into = Buffer.allocUnsafe(bytes);
+  let into = Buffer.allocUnsafe(Math.min(bytes, FIRST_BUFFER_BYTES));
   let length = 0;
   while (length < bytes) {
+    if (length === into.length) into = Buffer.concat([into], Math.min(bytes, 8 * length));
     const count = await source.read(into.subarray(length));
     if (count === 0) break;
     length += count;

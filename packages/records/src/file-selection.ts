@@ -1,7 +1,7 @@
-/** The rules for selecting the files of a directory. */
+/** The rules by which jobs and streams select the files of a directory. */
 import { type ByteSource, readUpTo } from "./byte-source.ts";
 import { RecordsError } from "./records-error.ts";
-import { compressionOf, unpacked } from "./unpack.ts";
+import { unpackedFile } from "./unpack.ts";
 
 /**
  * Whether a directory listing should skip a file, as Hadoop and Spark do: `.staging`, `_SUCCESS`.
@@ -15,21 +15,19 @@ export function isHiddenFileName(name: string): boolean {
 
 /**
  * Returns the files that are read, so that links to one file count once. Of several names, the
- * file's own is preferred, and then the first link.
+ * first hard link is preferred, and then the first symbolic link.
  *
- * @param resolve Returns the real path of a file, and whether its name is a symbolic link.
+ * @param resolve Returns an ID that all names of a file share, and whether a name is a symbolic link.
  */
 export function withoutRepeatedLinks<F>(
   files: readonly F[],
-  resolve: (file: F) => { readonly realPath: string; readonly isLink: boolean },
+  resolve: (file: F) => { readonly id: string; readonly isLink: boolean },
 ): F[] {
   const resolved = files.map((file) => ({ file, ...resolve(file) }));
-  const read = new Set(resolved.filter(({ isLink }) => !isLink).map(({ realPath }) => realPath));
-  return resolved.flatMap(({ file, realPath, isLink }) => {
-    if (isLink && read.has(realPath)) return [];
-    read.add(realPath);
-    return [file];
-  });
+  const preferred = new Map<string, F>();
+  for (const { file, id } of resolved.toSorted((a, b) => Number(a.isLink) - Number(b.isLink)))
+    preferred.getOrInsert(id, file);
+  return resolved.filter(({ file, id }) => preferred.get(id) === file).map(({ file }) => file);
 }
 
 /** Returns the name that decompressing a file gives it, which is `name` for any other file. */
@@ -37,41 +35,37 @@ export function uncompressedName(name: string): string {
   return name.replace(/\.(gz|zst)$/, "");
 }
 
-const CHUNK_BYTES = 256 * 1_024;
-const MAGIC_BYTES = 4;
+const CHUNK_BYTES = 2 ** 16;
 
 /**
  * Compares the decompressed text of two files, one of which may be a copy of the other. `"shorter"`
- * means that the second starts with all of the first, as while a copy is being written. A corrupt
- * file is `"different"`, so that it is read, which reports the corruption.
+ * means that the second starts with all of the first, as while a copy is being written.
+ * `"unreadable"` means that the compressed data of one is corrupt, or is unfinished zstd.
+ *
+ * @param maxBytes Files that agree in this much text count as equal.
  */
 export async function compareTexts(
-  openFirst: () => ByteSource,
-  openSecond: () => ByteSource,
-): Promise<"equal" | "shorter" | "longer" | "different"> {
-  using opened = new DisposableStack();
-  const openText = async (open: () => ByteSource): Promise<ByteSource> => {
-    const compression = compressionOf(await readUpTo(opened.adopt(open(), close), MAGIC_BYTES));
-    return opened.adopt(compression === "none" ? open() : unpacked(open(), compression), close);
-  };
-  const firstText = await openText(openFirst);
-  const secondText = await openText(openSecond);
+  firstFile: ByteSource,
+  secondFile: ByteSource,
+  maxBytes: number = Infinity,
+): Promise<"equal" | "shorter" | "longer" | "different" | "unreadable"> {
+  const firstText = await unpackedFile(firstFile, true);
+  const secondText = await unpackedFile(secondFile, true);
   try {
-    for (;;) {
+    for (let at = 0; at < maxBytes; at += CHUNK_BYTES) {
       const first = await readUpTo(firstText, CHUNK_BYTES);
       const second = await readUpTo(secondText, CHUNK_BYTES);
       const length = Math.min(first.length, second.length);
       if (first.compare(second, 0, length, 0, length) !== 0) return "different";
-      if (first.length !== second.length)
-        return first.length < second.length ? "shorter" : "longer";
-      if (length < CHUNK_BYTES) return "equal";
+      if (first.length !== second.length) return first.length === length ? "shorter" : "longer";
+      if (length < CHUNK_BYTES) break;
     }
+    return "equal";
   } catch (error) {
-    if (error instanceof RecordsError) return "different";
+    if (error instanceof RecordsError) return "unreadable";
     throw error;
+  } finally {
+    firstText.close();
+    secondText.close();
   }
-}
-
-function close(source: ByteSource): void {
-  source.close();
 }

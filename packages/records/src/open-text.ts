@@ -5,7 +5,7 @@ import { createDecoder, DecodingSource } from "./decoding.ts";
 import { jsonArrayText } from "./json/json-array.ts";
 import { type Arrival, IncompleteHead, Lookahead } from "./lookahead.ts";
 import { validate } from "./records-error.ts";
-import { type Compression, compressionOf, smallGzip, unpacked } from "./unpack.ts";
+import { afterHole, type Compression, compressionOf, smallGzip, unpacked } from "./unpack.ts";
 
 export interface TextOptions {
   /**
@@ -127,7 +127,7 @@ export async function openArrivingText(
     // A decompressor cannot continue after the end of its input.
     if (arrival !== "live") arrival = "complete";
     const small = compression === "gzip" ? smallGzip(text) : undefined;
-    text = await peek(small ?? unpacked(text, compression), arrival, isEnough);
+    text = await peek(afterHole(small ?? unpacked(text, compression)), arrival, isEnough);
   }
 
   const { encoding, markBytes } = detectEncoding(text.head, options.encoding);

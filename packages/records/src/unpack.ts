@@ -2,7 +2,7 @@ import { pipeline, Readable, type Transform } from "node:stream";
 import * as zlib from "node:zlib";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { type ByteSource, chunksOf, chunkSource } from "./byte-source.ts";
-import type { Lookahead } from "./lookahead.ts";
+import { Lookahead } from "./lookahead.ts";
 import { RecordsError } from "./records-error.ts";
 import { startsWithFrame, ZstdFrames } from "./zstd-frames.ts";
 
@@ -16,25 +16,73 @@ export function compressionOf(head: Uint8Array): Compression {
 }
 
 const CHUNK_BYTES = 256 * 1_024;
+const SMALL_FILE_BYTES = 8 * 1_024;
 const MAX_SMALL_TEXT_BYTES = 2 ** 20;
 
 /**
  * Decompresses a source, including all of its gzip members or zstd frames.
  * Reading truncated or corrupt data throws `invalid-input`, with the
  * offset in the decompressed bytes.
+ *
+ * @param mayBeUnfinished Whether truncated gzip data ends without an error.
  */
-export function unpacked(source: ByteSource, compression: "gzip" | "zstd"): ByteSource {
-  return chunkSource(decompress(source, compression));
+export function unpacked(
+  source: ByteSource,
+  compression: "gzip" | "zstd",
+  mayBeUnfinished = false,
+): ByteSource {
+  return chunkSource(decompress(source, compression, mayBeUnfinished));
+}
+
+/** Returns the bytes of a file, decompressed if it is compressed. See `unpacked`. */
+export async function unpackedFile(
+  source: ByteSource,
+  mayBeUnfinished = false,
+): Promise<ByteSource> {
+  const input = new Lookahead(source);
+  await input.fill(SMALL_FILE_BYTES);
+  const compression = compressionOf(input.head);
+  if (compression === "none") return input;
+  const small = compression === "gzip" ? smallGzip(input) : undefined;
+  return afterHole(small ?? unpacked(input, compression, mayBeUnfinished));
+}
+
+/** No text starts with this many zero bytes, in any encoding. */
+export const HOLE_BYTES = 4;
+
+/** Skips the zero bytes that start a log if it was truncated under a writer without `O_APPEND`. */
+export function afterHole(text: ByteSource): ByteSource {
+  let isFirst = true;
+  const readFirst = async (into: Uint8Array): Promise<number> => {
+    isFirst = false;
+    for (let zeros = 0; ;) {
+      const count = await text.read(into);
+      const start = into.subarray(0, count).findIndex((byte) => byte !== 0);
+      zeros += start < 0 ? count : start;
+      if (count === 0 || zeros < HOLE_BYTES) return count;
+      if (start < 0) continue;
+      into.copyWithin(0, start, count);
+      return count - start;
+    }
+  };
+  return {
+    read: (into) => (isFirst ? readFirst(into) : text.read(into)),
+    close: () => text.close(),
+  };
 }
 
 async function* decompress(
   source: ByteSource,
   compression: "gzip" | "zstd",
+  mayBeUnfinished: boolean,
 ): AsyncGenerator<Uint8Array> {
   let offset = 0;
   try {
     const compressed = chunksOf(source, CHUNK_BYTES);
-    const chunks = compression === "gzip" ? decompressGzip(compressed) : decompressZstd(compressed);
+    const chunks =
+      compression === "gzip"
+        ? decompressGzip(compressed, mayBeUnfinished)
+        : decompressZstd(compressed);
     for await (const chunk of chunks) {
       offset += chunk.length;
       yield chunk;
@@ -56,7 +104,10 @@ function throughStream(
 }
 
 /** zlib takes a zero byte after a member for padding, and silently ignores all that follows it. */
-async function* decompressGzip(compressed: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* decompressGzip(
+  compressed: AsyncGenerator<Uint8Array>,
+  mayBeUnfinished: boolean,
+): AsyncGenerator<Uint8Array> {
   let bytes = 0;
   /** The offset after the last byte that is not zero. */
   let dataEnd = 0;
@@ -69,7 +120,8 @@ async function* decompressGzip(compressed: AsyncGenerator<Uint8Array>): AsyncGen
     bytes += result.value.length;
     return result;
   };
-  const gunzip = zlib.createGunzip({ chunkSize: CHUNK_BYTES });
+  const finishFlush = mayBeUnfinished ? zlib.constants.Z_SYNC_FLUSH : zlib.constants.Z_FINISH;
+  const gunzip = zlib.createGunzip({ chunkSize: CHUNK_BYTES, finishFlush });
   try {
     yield* throughStream({ [Symbol.asyncIterator]: () => ({ next }) }, gunzip);
     const { bytesWritten } = gunzip;

@@ -39,6 +39,11 @@ export const systemDisk: Disk = {
   isDirectory: (path) =>
     attempt("stat", path, () => statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false),
   realPath: (path) => attempt("stat", path, () => realpathSync.native(path)),
+  hardLinkId: (path) => {
+    const options = { bigint: true, throwIfNoEntry: false } as const;
+    const stats = attempt("stat", path, () => statSync(path, options));
+    return stats && stats.nlink > 1n ? `${stats.dev}:${stats.ino}` : undefined;
+  },
   isMountPoint: (path) => attempt("stat", path, () => isMountPoint(path)),
   syncDirectory: (path) => attempt("sync directory", path, () => syncDirectory(path)),
 };

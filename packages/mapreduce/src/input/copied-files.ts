@@ -16,11 +16,9 @@ export async function withoutCopies(
     if (plain === file || !listed.has(plain)) continue;
     using compressed = open(file);
     using original = open(plain);
-    const order = await compareTexts(
-      () => compressed.from(0),
-      () => original.from(0),
-    );
-    if (order !== "different") copies.add(order === "longer" ? plain : file);
+    const order = await compareTexts(compressed.from(0), original.from(0));
+    if (order === "longer") copies.add(plain);
+    else if (order === "equal" || order === "shorter") copies.add(file);
   }
   return files.filter((file) => !copies.has(file));
 }

@@ -161,7 +161,8 @@ class FileSearch {
     this.#enter(directory);
     this.files = withoutRepeatedLinks([...this.#found], ([entry, path]) => {
       const realPath = this.#realPath(path);
-      return { realPath, isLink: normalize(realPath) !== normalize(entry) };
+      const id = disk.hardLinkId?.(path) ?? realPath;
+      return { id, isLink: normalize(realPath) !== normalize(entry) };
     }).map(([, path]) => path);
   }
 

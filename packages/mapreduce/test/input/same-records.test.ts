@@ -1,4 +1,11 @@
-import { appendFileSync, createReadStream, existsSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  createReadStream,
+  existsSync,
+  linkSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { csvRows, readRecords } from "@quorate/records";
@@ -11,6 +18,7 @@ it("a file counts once, however many links to it the directory has", async () =>
   const outside = directoryWith({ c: "c\n" });
   const directory = directoryWith({ b: "b\n", twin: "b\n" });
   symlinkSync("b", join(directory, "a"));
+  linkSync(join(directory, "twin"), join(directory, "z"));
   for (const name of ["c", "d"]) symlinkSync(join(outside, "c"), join(directory, name));
   expect(await readAll(textLines(directory))).toEqual(["b", "c", "b"]);
 });

@@ -36,6 +36,12 @@ export interface SourceContext {
    */
   readonly hasDurableCheckpoints?: boolean;
   /**
+   * Whether the source resumes from a checkpoint, even one without positions.
+   *
+   * @internal
+   */
+  readonly isResumed?: boolean;
+  /**
    * Whether a split without `hasMore` can become idle.
    *
    * @internal

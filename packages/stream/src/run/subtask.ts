@@ -150,6 +150,7 @@ export class Subtask {
         watermarkBefore,
         followsClock: node.watermarks.atClock !== undefined,
         hasDurableCheckpoints: this.#options.hasDurableCheckpoints ?? false,
+        isResumed: input.isResumed,
         hasIdleTimeout: input.hasIdleTimeout,
         isTable: input.isTable,
         watermarks: node.isUntimed ? undefined : (node.watermarks as never),

@@ -1,29 +1,44 @@
 import { basename, dirname, isAbsolute, posix, relative, resolve, sep } from "node:path";
-import { isHiddenFileName } from "@quorate/records/internal";
+import { isHiddenFileName, withoutRepeatedLinks } from "@quorate/records/internal";
 import { FileSystemError } from "@quorate/runtime";
-import type { SourceContext } from "../../graph/connector.ts";
-import { keyGroup } from "../../core/state/key-groups.ts";
 import { StreamError } from "../../base/stream-error.ts";
-import type { FilePosition } from "./file-identity.ts";
+import { isLog, type KnownFile } from "./file-identity.ts";
 import type { FilesSourceSettings } from "./files-source.ts";
 import type { Entry, InputDisk } from "./input-disk.ts";
+import { earlierNames, isLogName, isNumbered, namesAbove } from "./log-names.ts";
 import { isUncommitted } from "./rolled-files.ts";
 
-/** Suffixes that common tools give a file until it is complete. */
-const UPLOAD_SUFFIX = /\.(te?mp|part(ial)?|filepart|inprogress|crdownload|_COPYING_)$/i;
-
-type ListingOptions = Pick<FilesSourceSettings<unknown>, "directory" | "matches" | "recursive">;
+interface ListingOptions extends Pick<
+  FilesSourceSettings<unknown>,
+  "directory" | "matches" | "recursive"
+> {
+  /** See `ArchiveList.readsDates`. */
+  readsDates?: boolean | undefined;
+}
 
 /** The files that a MapReduce job writes next to its results. */
 const JOB_FILES: ReadonlySet<string> = new Set(["_SUCCESS", "_bad-records.jsonl"]);
 
-/** Finds the files that one subtask reads. Names are relative to the directory, with slashes. */
+/** The subdirectories that are read by default: `day=2026-03-02`, and `2026-03-02`, `2026` or `03`. */
+const PARTITION = /^[^=]+=/;
+const DATED = /^[\d-]+$/;
+
+export interface ListedFile {
+  readonly name: string;
+  readonly entry: Entry;
+  readonly isSelected: boolean;
+  /** The selected logs that the file is named after. They need not exist. */
+  readonly logs: readonly string[];
+}
+
+/** Finds the files of a source. Names are relative to the directory, with slashes. */
 export class FileListing {
-  /** Number of names that the last listing selected, including those of other subtasks. */
+  /** Number of names that the last listing selected. */
   selected = 0;
   readonly #disk: InputDisk;
   readonly #options: ListingOptions;
-  readonly #context: SourceContext;
+  /** Whether an earlier run found that `directory` is a single file. */
+  readonly #wasSingleFile: boolean;
   #directory: string;
   /** The file's name if `directory` is a single file. */
   #only: string | undefined;
@@ -31,17 +46,17 @@ export class FileListing {
   #skippedLinks = new Set<string>();
   /** The IDs of the directories in the last listing, by name. The top one is named ".". */
   readonly #directoryIds = new Map<string, string>();
-  /** The directories in which the last listing selected a name. */
-  #populated = new Set<string>();
   /** The names that the last listing selected. */
   #wanted = new Set<string>();
-  /** All names of the last listing. */
-  #all: readonly string[] = [];
+  /** The names of the last listing that are not selected. */
+  unselected: readonly string[] = [];
+  /** The visible subdirectories that the options do not select. */
+  #others: string[] = [];
 
-  constructor(disk: InputDisk, options: ListingOptions, context: SourceContext) {
+  constructor(disk: InputDisk, options: ListingOptions, wasSingleFile: boolean) {
     this.#disk = disk;
     this.#options = options;
-    this.#context = context;
+    this.#wasSingleFile = wasSingleFile;
     this.#directory = options.directory;
   }
 
@@ -58,7 +73,12 @@ export class FileListing {
     return this.#only !== undefined || this.#options.matches !== undefined;
   }
 
-  /** Whether the last listing left this symbolic link out, because its target is read. */
+  /** See `ArchiveList.readsDates`. */
+  get readsDates(): boolean | undefined {
+    return this.#options.readsDates;
+  }
+
+  /** Whether the last listing left this link out, because its file is read under another name. */
   isSkippedLink(name: string): boolean {
     return this.#skippedLinks.has(name);
   }
@@ -75,111 +95,172 @@ export class FileListing {
    */
   showsDeleted(name: string, directoryId: string | undefined): boolean {
     if (this.#wanted.has(name)) return false;
-    if (directoryId === undefined) return this.#populated.has(posix.dirname(name));
-    return directoryId === this.directoryIdOf(name);
+    if (directoryId !== undefined) return directoryId === this.directoryIdOf(name);
+    return this.#wanted.values().some((other) => posix.dirname(other) === posix.dirname(name));
   }
 
   /** Whether the options select this file. */
   async isWanted(name: string): Promise<boolean> {
-    return this.#only === undefined ? isSelected(this.#options, name) : name === this.#only;
-  }
-
-  /** Whether this subtask reads the file. Renaming a log or an upload does not change that. */
-  isOurs(name: string): boolean {
-    return (
-      keyGroup(logOf(name.replace(UPLOAD_SUFFIX, "")), this.#context.subtasks) ===
-      this.#context.subtask
-    );
+    if (this.#only !== undefined) return name === this.#only;
+    const directories = name.split("/").slice(0, -1);
+    const isBelow = directories.every((directory) => isEntered(this.#options, directory));
+    return isBelow && isSelected(this.#options, name);
   }
 
   /**
-   * Lists this subtask's wanted files, and the files that a wanted or `known` log may have been
-   * rotated to.
+   * Lists the selected files, the `known` ones, and those that are named after a selected log.
    *
+   * @param displaced If given, the listing includes the rotated files in unselected subdirectories,
+   *   and every file that one of these may have been renamed to.
    * @throws {StreamError} `invalid-option` if the directory does not exist.
    */
   async list(
-    known: ReadonlyMap<string, { readonly position: FilePosition }>,
-  ): Promise<ReadonlyMap<string, Entry>> {
+    known: readonly KnownFile[],
+    displaced?: readonly KnownFile[],
+  ): Promise<ReadonlyMap<string, ListedFile>> {
     if (this.#isFirst) await this.#resolveDirectory();
     this.#isFirst = false;
-    const top = await this.#disk.list(this.#directory);
+    const [top] = await this.#disk.stat([this.#directory]);
     if (!top) throw this.#notFound();
-    const [topEntry] = await this.#disk.stat([this.#directory]);
-    this.#directoryIds.clear();
-    if (topEntry) this.#directoryIds.set(".", topEntry.id);
-    const isRecursive = this.#options.recursive !== false && this.#only === undefined;
-    const all = isRecursive
-      ? await this.#withDescendants("", top, new Set([topEntry?.id ?? ""]))
-      : top;
-    const wanted = new Set<string>();
-    for (const name of all) if (await this.isWanted(name)) wanted.add(name);
-    this.selected = wanted.size;
-    this.#wanted = wanted;
-    this.#all = all;
-    this.#populated = new Set([...wanted].map((name) => posix.dirname(name)));
-    const homes = [...known].map(([name, { position }]) => homeOf(name, position));
-    const logs = new Set([...homes, ...wanted].map(logOf));
-    // A log may have been created and rotated since the last listing. A subdirectory without
-    // selected files is left out, because its files may be those of other subtasks' logs.
-    for (const name of await this.unselectedRotations()) {
-      const directory = posix.dirname(name);
-      if (directory === "." || this.#populated.has(directory)) logs.add(logOf(name));
+    let names = await this.#select(top.id);
+    if (this.readsDates === undefined) {
+      if (!this.#hasFiles && this.#others.some((name) => DATED.test(posix.basename(name)))) {
+        this.#options.readsDates = true;
+        names = await this.#select(top.id);
+      }
+      this.#options.readsDates = this.#hasFiles ? this.readsDates === true : undefined;
     }
-    const names = new Set(
-      all.filter((name) => known.has(name) || (logs.has(logOf(name)) && this.isOurs(name))),
+    const knownNames = new Set(known.map(({ name }) => name));
+    const followed = new Set([
+      ...this.#wanted,
+      ...known.map((file) => file.position.rotatedFrom ?? file.name),
+    ]);
+    const logs = new Set(known.filter(isLog).map((file) => file.position.rotatedFrom ?? file.name));
+    const below = displaced ? await this.#namesBelow() : [];
+    const existing = new Set([...names, ...below]);
+    this.unselected = [...existing.difference(this.#wanted)];
+    const near = new Set(displaced?.map(({ name }) => posix.dirname(name)));
+    const sinceMs = (displaced ?? []).reduce(
+      (ms, { position }) => Math.min(ms, position.createdAtMs ?? -Infinity),
+      Infinity,
     );
-    for (const [name, { position }] of known) if (homeOf(name, position) !== name) names.add(name);
-    const files = await this.#entries([...names], "file");
-    this.#skippedLinks = new Set();
-    for (const [name, { target }] of files) {
-      if (target === undefined || !wanted.has(posix.join(posix.dirname(name), target))) continue;
-      this.#skippedLinks.add(name);
-      files.delete(name);
+    // A known file can be created again between the listing of its directory and its `stat`.
+    const selected = new Set(this.#wanted);
+    for (const name of knownNames.difference(existing))
+      if (await this.isWanted(name)) selected.add(name);
+    const candidates = new Map<string, readonly string[]>();
+    for (const name of existing.union(knownNames)) {
+      const own = await this.#logsOf(name, existing, followed, logs);
+      const isRelated = this.#wanted.has(name) || knownNames.has(name) || own.length > 0;
+      if (isRelated || near.has(posix.dirname(name))) candidates.set(name, own);
     }
-    return files;
+    const files = [...(await this.#entries([...candidates.keys()], "file"))]
+      .map(([name, entry]) => ({
+        name,
+        entry,
+        isSelected: selected.has(name),
+        logs: candidates.get(name)!,
+      }))
+      .filter(
+        (file) =>
+          file.isSelected ||
+          knownNames.has(file.name) ||
+          file.logs.length > 0 ||
+          (file.entry.modifiedAtMs ?? Infinity) >= sinceMs,
+      );
+    return new Map((await this.#withoutLinks(files, knownNames)).map((file) => [file.name, file]));
   }
 
-  /** Returns the names like `app.log` that the last listing selected. */
-  selectedLogs(): readonly string[] {
-    return [...this.#wanted].filter((name) => name === logOf(name) && isNamedAsLog(name));
+  /** Returns the subdirectories that are left out by default, and are dated or have matching entries. */
+  async skippedDirectories(): Promise<readonly string[]> {
+    if (this.#options.recursive !== undefined || this.#only !== undefined) return [];
+    const skipped = new Set(this.#others.filter((name) => DATED.test(posix.basename(name))));
+    for (const name of await this.#namesBelow())
+      if (await isSelected(this.#options, name)) skipped.add(posix.dirname(name));
+    return [...skipped];
   }
 
-  /** Returns the unselected names of the last listing whose log would be selected. */
-  async unselectedRotations(): Promise<readonly string[]> {
-    const names: string[] = [];
-    for (const name of this.isSelective ? this.#all : []) {
-      if (this.#wanted.has(name) || name === logOf(name)) continue;
-      if (await this.isWanted(logOf(name))) names.push(name);
-    }
+  get #hasFiles(): boolean {
+    return this.#wanted.values().some((name) => !this.#directoryIds.has(name));
+  }
+
+  /** Returns the names in the selected directories, and records which of them are selected. */
+  async #select(topId: string): Promise<readonly string[]> {
+    this.#directoryIds.clear();
+    this.#others = [];
+    const names = await this.#walk(".", topId, new Set());
+    this.#wanted = new Set();
+    for (const name of names) if (await this.isWanted(name)) this.#wanted.add(name);
+    this.selected = this.#wanted.size;
     return names;
   }
 
   /**
-   * Returns the unselected files that are next to one of `names`, and those of the same logs one
-   * directory below, where logrotate's `olddir` puts them.
+   * @param followed The names that are selected or were read.
+   * @param grown The names of the files that are known to be logs.
    */
-  async unselectedNear(names: readonly string[]): Promise<ReadonlyMap<string, Entry>> {
-    const directories = new Set(names.map((name) => posix.dirname(name)));
-    const logs = new Set(names.map((name) => logOf(posix.basename(name))));
-    const siblings = this.#all.filter((name) => directories.has(posix.dirname(name)));
-    const near = siblings.filter((name) => !this.#wanted.has(name));
-    const visible = siblings.filter((name) => !isHiddenFileName(posix.basename(name)));
-    const below = names.some(isNamedAsLog)
-      ? (await this.#entries(visible, "directory")).keys()
-      : [];
-    const unlisted = [...directories].filter((name) => !this.#directoryIds.has(name));
-    for (const directory of [...below, ...unlisted]) {
+  async #logsOf(
+    name: string,
+    existing: ReadonlySet<string>,
+    followed: ReadonlySet<string>,
+    grown: ReadonlySet<string>,
+  ): Promise<readonly string[]> {
+    const earlier = earlierNames(name);
+    // A subdirectory that has such a log holds that log's own rotations.
+    const hasOwnLog = earlier.some((log) => existing.has(log) && earlierNames(log).length === 0);
+    const above = namesAbove(name).filter(
+      (log) =>
+        followed.has(log) &&
+        !hasOwnLog &&
+        !(this.#wanted.has(name) && posix.basename(log) === posix.basename(name)),
+    );
+    const logs: string[] = [];
+    for (const log of [...earlier, ...above]) {
+      const isRotation = isLogName(log) || grown.has(log) || isNumbered(name, log);
+      if (isRotation && (await this.isWanted(log))) logs.push(log);
+    }
+    return logs.toSorted((a, b) => Number(followed.has(b)) - Number(followed.has(a)));
+  }
+
+  /** Leaves out each link whose file is read under another name, and unselected symbolic links. */
+  async #withoutLinks(
+    files: readonly ListedFile[],
+    known: ReadonlySet<string>,
+  ): Promise<readonly ListedFile[]> {
+    const isLink = ({ entry }: ListedFile): boolean =>
+      entry.target !== undefined || entry.isLinked === true;
+    const candidates: ListedFile[] = [];
+    for (const file of files) {
+      const { name, entry } = file;
+      // A target that is being rotated may be missing from the listing.
+      const target = entry.target && posix.join(posix.dirname(name), entry.target);
+      if (target ? file.isSelected && !(await this.isWanted(target)) : isLink(file))
+        candidates.push(file);
+    }
+    const rank = (file: ListedFile): number =>
+      2 * Number(file.isSelected) + Number(known.has(file.name));
+    const distinct = new Set(
+      withoutRepeatedLinks(
+        candidates.toSorted((a, b) => rank(b) - rank(a)),
+        ({ entry }) => ({ id: entry.id, isLink: entry.target !== undefined }),
+      ),
+    );
+    const skipped = files.filter((file) => isLink(file) && !distinct.has(file));
+    this.#skippedLinks = new Set(skipped.map(({ name }) => name));
+    return files.filter(({ name }) => !this.#skippedLinks.has(name));
+  }
+
+  /** Returns the entries of the unselected subdirectories, where logrotate's `olddir` may be. */
+  async #namesBelow(): Promise<readonly string[]> {
+    const names: string[][] = [];
+    for (const directory of this.#others) {
       const inside = await this.#disk.list(this.path(directory)).catch((error: unknown) => {
         // The options do not select this directory, so it need not be readable.
         if (!(error instanceof FileSystemError)) throw error;
       });
-      for (const child of inside ?? []) {
-        const name = posix.join(directory, child);
-        if (logs.has(logOf(child)) && !this.#wanted.has(name)) near.push(name);
-      }
+      names.push((inside ?? []).map((name) => `${directory}/${name}`));
     }
-    return this.#entries(near, "file");
+    return names.flat();
   }
 
   async #resolveDirectory(): Promise<void> {
@@ -191,7 +272,7 @@ export class FileListing {
       throw new StreamError("invalid-option", message);
     }
     // A single log is missing if it was rotated and has not been written since.
-    if (!entry && !this.#context.positions.has(basename(directory))) throw this.#notFound();
+    if (!entry && !this.#wasSingleFile) throw this.#notFound();
     this.#only = basename(directory);
     this.#directory = dirname(directory);
   }
@@ -204,25 +285,32 @@ export class FileListing {
     return new StreamError("invalid-option", `${resolve(directory)} does not exist. ${advice}`);
   }
 
-  /** @param visited IDs of the directories entered so far, because links can form cycles. */
-  async #withDescendants(
-    prefix: string,
-    children: readonly string[],
-    visited: Set<string>,
-  ): Promise<readonly string[]> {
-    const names = children.map((name) => prefix + name);
-    const visible = children
-      .filter((name) => isEntered(this.#options, name))
+  /**
+   * Returns the names in a directory and in its selected subdirectories.
+   *
+   * @param visited IDs of the directories entered so far, because links can form cycles.
+   */
+  async #walk(directory: string, id: string, visited: Set<string>): Promise<readonly string[]> {
+    if (visited.has(id)) return [];
+    visited.add(id);
+    const [path, prefix] =
+      directory === "." ? [this.#directory, ""] : [this.path(directory), `${directory}/`];
+    const children = await this.#disk.list(path);
+    if (!children) return [];
+    this.#directoryIds.set(directory, id);
+    const names = [children.map((name) => prefix + name) as readonly string[]];
+    const visible = (await this.#disk.subdirectories(path))
+      .filter((name) => !isHiddenFileName(name))
       .map((name) => prefix + name);
-    for (const [name, { id }] of await this.#entries(visible, "directory")) {
-      if (visited.has(id)) continue;
-      visited.add(id);
-      const inside = await this.#disk.list(this.path(name));
-      if (!inside) continue;
-      this.#directoryIds.set(name, id);
-      for (const path of await this.#withDescendants(`${name}/`, inside, visited)) names.push(path);
+    for (const [name, entry] of await this.#entries(visible, "directory")) {
+      if (this.#only === undefined && isEntered(this.#options, posix.basename(name))) {
+        names.push(await this.#walk(name, entry.id, visited));
+      } else {
+        this.#others.push(name);
+        this.#directoryIds.set(name, entry.id);
+      }
     }
-    return names;
+    return names.flat();
   }
 
   async #entries(names: readonly string[], kind: Entry["kind"]): Promise<Map<string, Entry>> {
@@ -244,8 +332,9 @@ export async function wouldRead(options: ListingOptions, path: string): Promise<
   return isBelow && !isAbsolute(name) && isSelected(options, parts.join("/"));
 }
 
-function isEntered({ recursive }: ListingOptions, directory: string): boolean {
-  return (recursive ?? /^[^=]+=/.test(directory)) && !isHiddenFileName(directory);
+function isEntered({ recursive, readsDates }: ListingOptions, directory: string): boolean {
+  const isDefault = PARTITION.test(directory) || (readsDates === true && DATED.test(directory));
+  return (recursive ?? isDefault) && !isHiddenFileName(directory);
 }
 
 async function isSelected({ matches }: ListingOptions, name: string): Promise<boolean> {
@@ -256,31 +345,4 @@ async function isSelected({ matches }: ListingOptions, name: string): Promise<bo
   // A job file is selected only if `matches` accepts it and rejects it without the underscore. So a
   // test for ".jsonl" does not select `_bad-records.jsonl`, but a test for that name does.
   return !JOB_FILES.has(fileName) || !(await matches(name.slice(0, start) + fileName.slice(1)));
-}
-
-/** A date such as `2024-01-31`, with an optional time or number, at the end or before `.log`. */
-const LONG_DATE = /[._-]\d{4}-\d\d-\d\d([T._-]\d+)*(?=(\.log)?(\.(gz|zst))?$)/;
-
-/** Whether this is a name like `app.log`, or that of one of its rotated files. */
-export function isNamedAsLog(name: string): boolean {
-  return logOf(name).endsWith(".log");
-}
-
-/** Returns `app.log` for itself, `app.log.1`, `app.log-20240131.gz` and `app-2024-01-31.log`. */
-export function logOf(name: string): string {
-  return name.replace(LONG_DATE, "").replace(/([.-]\d{8}|\.\d+)?(\.(gz|zst))?$/, "");
-}
-
-/** Whether the name has the number or date of a rotated file, and not only `.gz` or `.zst`. */
-export function hasRotationSuffix(name: string): boolean {
-  return logOf(name) !== name.replace(/\.(gz|zst)$/, "");
-}
-
-/** Returns the name that decides which subtask reads a file: its log's, if it left that directory. */
-export function homeOf(name: string, { rotatedFrom = name }: FilePosition): string {
-  return posix.dirname(rotatedFrom) === posix.dirname(name) ? name : rotatedFrom;
-}
-
-export function hasLongDate(name: string): boolean {
-  return LONG_DATE.test(name);
 }

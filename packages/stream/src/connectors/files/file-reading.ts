@@ -5,18 +5,21 @@ import {
   TextReading,
 } from "@quorate/records/internal";
 import { RecordsError } from "@quorate/records";
-import { StreamError } from "../../base/stream-error.ts";
 import type { Batch } from "../../core/sources/batch.ts";
 import { InvalidRecords, onInvalidOf, sourceError, type TextInput } from "../shared/decoding.ts";
 import {
+  extendedBody,
   type FilePosition,
   fileSource,
   Fingerprint,
   isLongerThan,
+  placeOf,
+  secondLineStart,
   SUM_BYTES,
 } from "./file-identity.ts";
 import type { FilesSourceSettings } from "./files-source.ts";
 import type { InputFile } from "./input-disk.ts";
+import { warnOfFile } from "./file-warnings.ts";
 
 /**
  * Time without growth after which a followed file is taken as it is, in ms. Before that, a
@@ -35,8 +38,12 @@ export interface Read<T> extends Pick<Batch<T>, "records" | "positionBefore" | "
 
 /** A file of a source. */
 export interface FileInput extends TextInput {
-  /** Waits until the file has settled. Resolves to false if its size is no longer `bytes`. */
-  readonly settles?: ((bytes: number) => Promise<boolean>) | undefined;
+  /** Whether a writer may still complete the last line, so that a later run must read it. */
+  readonly isLiveLog: boolean;
+  /** Whether a later run must read the rest, if the file is compressed and ends too early. */
+  readonly mayBeUnfinished: boolean;
+  /** Waits until the file has settled. Resolves to false if it has changed since the scan. */
+  readonly settles?: (() => Promise<boolean>) | undefined;
 }
 
 /** An open file that is read from a position up to its current end. */
@@ -53,6 +60,8 @@ export class FileReading<T> {
   #isComplete = false;
   /** The highest file offset that has been read. */
   #offset = 0;
+  /** Whether the last read left nothing, not even half a line, to read until the file changes. */
+  isExhausted = false;
   /** Whether the file has grown while its last line was awaited. */
   #isGrowing = false;
   /** Where the current read started. */
@@ -102,13 +111,18 @@ export class FileReading<T> {
       return await this.#read(isRemoved ? Infinity : quietMs, isRemoved);
     } catch (error) {
       const isCutOff = error instanceof RecordsError && error.code === "invalid-input";
-      const mayGrow = follow && !isRemoved && quietMs < settledAfterMs;
+      const mayGrow = follow ? !isRemoved && quietMs < settledAfterMs : this.#input.mayBeUnfinished;
       if (!isCutOff || !mayGrow || !this.#fingerprint.isCompressed) {
         throw sourceError(this.#input, error);
       }
       // The writer of a compressed file has probably stalled.
       this.#closeText();
-      return this.#nothing(settledAfterMs);
+      if (follow) return this.#nothing(settledAfterMs);
+      warnOfFile(
+        this.#input,
+        `is left for the next run, as it may be unfinished: ${error.message}`,
+      );
+      return this.#nothing();
     }
   }
 
@@ -119,6 +133,7 @@ export class FileReading<T> {
 
   async #read(quietMs: number, isRemoved: boolean): Promise<Read<T>> {
     const { follow, settledAfterMs } = this.#settings;
+    this.isExhausted = false;
     const text = this.#text ?? (await this.#open(quietMs, isRemoved));
     if (!(text instanceof TextReading)) return text;
     // Titles above a header are counted by the read that starts at 0.
@@ -126,6 +141,7 @@ export class FileReading<T> {
     this.#from = isFirst ? { at: 0 } : text.position;
     const records = await text.read();
     if (records) return { ...(await this.#advance(text, records, false)), hasMore: true };
+    if (this.#position.isTorn) return this.#advance(text, [], true);
     if (!follow) return this.#atEnd(text);
     if (isRemoved || this.#isComplete || !text.canGrow) return this.#finish(text);
     if (!text.isInRecord) return this.#advance(text, [], true);
@@ -135,14 +151,20 @@ export class FileReading<T> {
   }
 
   get #leavesLastLine(): boolean {
-    return this.#settings.lastLine === "wait" || this.#isGrowing;
+    const isLive = this.#input.isLiveLog && !this.#fingerprint.isCompressed;
+    return isLive || this.#settings.lastLine === "wait" || this.#isGrowing;
   }
 
   /** Without `follow`, decides about a last line that has no line end. */
   async #atEnd(text: TextReading<T>): Promise<Read<T>> {
-    if (this.#leavesLastLine) return this.#advance(text, [], !text.isInRecord || !this.#isGrowing);
+    if (this.#leavesLastLine) {
+      const read = await this.#advance(text, [], !text.isInRecord || !this.#isGrowing);
+      return text.isInRecord
+        ? { ...read, position: { ...read.position, hasOpenLine: true } }
+        : read;
+    }
     const { settles } = this.#input;
-    if (!settles || !text.isInRecord || !text.canGrow || (await settles(this.#offset)))
+    if (!settles || !text.isInRecord || !text.canGrow || (await settles()))
       return this.#finish(text);
     this.#isGrowing = true;
     const read = await this.#advance(text, [], false);
@@ -153,19 +175,40 @@ export class FileReading<T> {
   /** Opens the text, or returns an empty read if there is nothing to read yet. */
   async #open(quietMs: number, isRemoved: boolean): Promise<TextReading<T> | Read<T>> {
     const { follow, settledAfterMs } = this.#settings;
+    // A file that was empty at the scan may have become a copy, which only the next scan can tell.
+    if (this.#position.head === "" && !this.#position.isCompressed) return this.#nothing();
     const isQuiet = !follow || quietMs >= QUIET_MS;
     // A file that has grown since it was opened may turn out to be compressed.
     if (follow && this.#fingerprint.isShorterThan(Infinity)) await this.#refreshFingerprint();
     if (this.#fingerprint.isCompressed && !isQuiet) return this.#nothing(QUIET_MS);
     const start = await this.#start();
+    this.isExhausted = !start;
     if (!start) return this.#nothing();
+    if (start.at === 0 && this.#position.startsInLine) return this.#skipFirstLine();
     const isFinal = follow ? isRemoved || this.#isFinished(quietMs) : !this.#leavesLastLine;
     this.#isComplete = isFinal || this.#fingerprint.isCompressed;
     this.#text = await this.#openText(start, isQuiet);
     if (this.#text) return this.#text;
-    if (this.#fingerprint.size === 0 || !follow) return this.#nothing();
+    if (this.#fingerprint.size === 0) return this.#nothing();
+    if (!follow) {
+      const position = { ...this.#position, isEnd: true, hasOpenLine: true };
+      return { ...this.#nothing(), position };
+    }
     if (!isQuiet) return this.#nothing(QUIET_MS);
     return this.#nothing(this.#position.isRotated ? settledAfterMs : undefined);
+  }
+
+  async #skipFirstLine(): Promise<Read<T>> {
+    const at = await secondLineStart(this.#file);
+    if (at === undefined)
+      return { ...this.#nothing(), position: { ...this.#position, isEnd: true } };
+    const { inside } = this.#position;
+    await this.#refreshFingerprint();
+    const skipped = { at, ...this.#fingerprint.identity(at), line: 1, isEnd: false };
+    this.#position = inside
+      ? { ...this.#position, inside: { ...inside, from: { at, line: 1 } } }
+      : { ...this.#position, ...skipped };
+    return { ...this.#nothing(), hasMore: true };
   }
 
   /** A writer may complete its last line after the log was renamed, but not much later. */
@@ -179,7 +222,7 @@ export class FileReading<T> {
     if (last && !inside) {
       const bytes = decodedBytes ?? at;
       if ((await this.#file.size()) === bytes) return undefined;
-      if (!last.isEmpty && this.#settings.lastLine !== "read") return this.#afterLastLine();
+      if (!last.isEmpty && this.#settings.lastLine !== "read") return this.#afterLastLine(last);
       if (!(await isLongerThan(this.#file, bytes))) return undefined;
     }
     return this.#inText(inside?.from ?? last ?? this.#position);
@@ -188,17 +231,13 @@ export class FileReading<T> {
   #inText(start: TextPosition): TextPosition {
     const { head, decodedBytes } = this.#position;
     // Offsets in a plain file include the byte-order mark, but those in decompressed text do not.
-    const hadMark = decodedBytes === undefined && head.startsWith("efbbbf");
-    const shift = hadMark && this.#fingerprint.isCompressed ? 3 : 0;
+    const conversion = Number(this.#fingerprint.isCompressed) - Number(decodedBytes !== undefined);
+    const shift = head.startsWith("efbbbf") && start.at > 0 ? 3 * conversion : 0;
     return { at: Math.max(0, start.at - shift), line: start.line, anchor: start.anchor };
   }
 
-  /**
-   * Returns `undefined` while the end of the line that was read is incomplete.
-   *
-   * @throws {StreamError} `position-lost`, unless that line has only got its end.
-   */
-  async #afterLastLine(): Promise<TextPosition | undefined> {
+  /** Returns `undefined` while the end of the line that was read is incomplete. */
+  async #afterLastLine(last: TextPosition): Promise<TextPosition | undefined> {
     const start = this.#inText(this.#position);
     const bytesFrom = (at: number): ByteSource => fileSource(this.#file, at);
     const { format, readBytes, maxRecordBytes } = this.#settings;
@@ -210,11 +249,11 @@ export class FileReading<T> {
     if (bytes === undefined) return undefined;
     const { at, line, anchor } = start;
     if (bytes > 0) return { at: at + bytes, line: line === undefined ? line : line + 1, anchor };
-    throw new StreamError(
-      "position-lost",
-      `the last line of ${this.#input.name} has grown after it was read, so its record was incomplete. ` +
-        'Process the input again, or set lastLine: "read" to read the whole line as another record',
-    );
+    const problem = "has a line that grew after it was read, so its record was incomplete";
+    warnOfFile(this.#input, `${problem}. The whole line is read as another record`);
+    this.#position = { ...this.#position, isLog: true };
+    this.#isGrowing = this.#input.settles !== undefined;
+    return this.#inText(last);
   }
 
   /** Returns `undefined` if the file is too short to determine its encoding or header. */
@@ -225,9 +264,12 @@ export class FileReading<T> {
       return count;
     };
     const bytesFrom = (at: number): ByteSource => fileSource({ read }, at);
-    const { format, readBytes, maxRecordBytes } = this.#settings;
+    const { follow, format, readBytes, maxRecordBytes } = this.#settings;
     const onInvalid = onInvalidOf(this.#input, this.#invalid.onInvalid);
-    const options = { format, readBytes, maxRecordBytes, onInvalid, check: checkNesting };
+    // For a small file, a full buffer would cost more than reading it.
+    const { isCompressed, size } = this.#fingerprint;
+    const bytes = isCompressed || follow ? readBytes : Math.min(readBytes, 2 * size + 1);
+    const options = { format, readBytes: bytes, maxRecordBytes, onInvalid, check: checkNesting };
     return this.#isComplete
       ? TextReading.open(bytesFrom, start, options)
       : TextReading.openGrowing(bytesFrom, start, options, isQuiet);
@@ -238,6 +280,7 @@ export class FileReading<T> {
     const before = text.position;
     const records = text.last();
     const read = await this.#advance(text, records, true);
+    this.isExhausted = true;
     const last = records.length > 0 ? before : { ...before, isEmpty: true };
     if (read.position.at > before.at) this.#position = { ...read.position, last };
     this.#closeText();
@@ -250,20 +293,24 @@ export class FileReading<T> {
     const { at, line, anchor } = text.position;
     if (from.at === 0) this.#invalid.skipTitles(this.#input.name, text);
     if (this.#fingerprint.isShorterThan(at)) await this.#refreshFingerprint();
-    const { rotatedFrom, directoryId, createdAtMs } = this.#position;
-    const tail = await this.#tail(at, text.isPlain ? at : this.#offset);
+    this.isExhausted = isEnd && (!text.isInRecord || this.#position.isTorn === true);
+    const end = text.isPlain ? at : this.#offset;
+    const tail = await this.#tail(at, end);
+    // The checksums of the first and the last bytes cover a short file.
+    const hasBody = end > 2 * SUM_BYTES && !this.#fingerprint.isCompressed;
+    const body = hasBody && (await extendedBody(this.#file, this.#position.body, end));
     this.#position = {
+      ...placeOf(this.#position),
       at,
       // Until the first record is read, all known bytes identify the file.
       ...this.#fingerprint.identity(at || Infinity),
       isEnd,
       ...(tail && { tail }),
-      ...(rotatedFrom && { rotatedFrom }),
-      ...(directoryId && { directoryId, createdAtMs }),
       ...(line !== undefined && { line }),
       ...(anchor && { anchor }),
       ...(!text.isPlain && { decodedBytes: this.#offset }),
-      ...(this.#position.isRotated && { isRotated: true }),
+      ...(body && { body }),
+      ...(this.#position.isLog && { isLog: true }),
       ...(skip > read.length &&
         !isEnd && { inside: { from: text.position, skip: skip - read.length } }),
     };

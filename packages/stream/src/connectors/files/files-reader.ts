@@ -1,23 +1,36 @@
 import { basename } from "node:path";
 import { type Clock, pause } from "@quorate/runtime";
+import { StreamError } from "../../base/stream-error.ts";
 import type { Batch } from "../../core/sources/batch.ts";
+import { keyGroup } from "../../core/state/key-groups.ts";
 import type { SourceContext } from "../../graph/connector.ts";
 import { foreignPosition } from "../shared/failures.ts";
-import { type Comparison, FileChanges, type FoundFile } from "./file-changes.ts";
-import { type FilePosition, Fingerprint, VACATED } from "./file-identity.ts";
-import { FileListing, homeOf, logOf } from "./file-listing.ts";
+import { type FilePosition, Fingerprint, isEmpty, isLog, placeOf } from "./file-identity.ts";
+import { withoutHoles } from "./file-holes.ts";
+import { FileListing } from "./file-listing.ts";
 import { CHECK_READ_BYTES, checkOrder, type FileOrder } from "./file-order.ts";
+import { type Assignment, planFiles } from "./file-plan.ts";
 import { FileReading } from "./file-reading.ts";
+import { FileScan } from "./file-scan.ts";
+import { warnOfFile } from "./file-warnings.ts";
 import type { FilesSourceSettings } from "./files-source.ts";
-import type { Entry, InputDisk, InputFile } from "./input-disk.ts";
-import { ARCHIVES_SPLIT, LogArchives } from "./log-archives.ts";
-import { MissingFiles } from "./missing-files.ts";
+import type { InputDisk } from "./input-disk.ts";
+import { type ArchiveList, ARCHIVES_SPLIT, LogArchives, readsDates } from "./log-archives.ts";
+import { earlierNames, familyOf, namesAbove } from "./log-names.ts";
+import { liveLogs } from "./log-rotations.ts";
+import { SmallFiles } from "./small-files.ts";
+
+/** The files of a directory that stays missing or replaced for this long count as deleted. */
+const MAX_MISSING_MS = 7 * 24 * 3_600_000;
+/** A compressed file that ends too early is corrupt once it has not been written for this long. */
+const MAX_STALL_MS = 10 * 60_000;
 
 interface TrackedFile {
-  readonly name: string;
+  readonly split: string;
+  name: string;
   position: FilePosition;
-  /** The status at the previous scan. `undefined` forces the next scan to check the file. */
-  entry: Entry | undefined;
+  /** The `Entry.version` at the previous scan. `undefined` makes the next scan inspect the file. */
+  version: string | undefined;
   /** When a scan last saw the file change. */
   changedAtMs: number;
   /** See `Read.retryAtQuietMs`. */
@@ -43,7 +56,8 @@ type Batches<T> = AsyncGenerator<Batch<T>, void>;
  * file stays open at its end until its slot is needed, so that its last records can be read even if
  * it is then removed.
  *
- * Each file is a split. Batches without `split` belong to the unnamed split, which has no records.
+ * Each file is a split, which it keeps when it is renamed. Every subtask tracks all splits, so that
+ * they agree on the files, and reads only its own. Batches without `split` belong to the unnamed split, which has no records.
  * The reader opens it to hold the watermark back, and uses it for reports that concern no file.
  */
 export class FilesReader<T> implements AsyncIterable<Batch<T>> {
@@ -54,15 +68,18 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   readonly #isTable: boolean;
   readonly #followsClock: boolean;
   readonly #id: string;
+  readonly #hasLaterRuns: boolean;
   readonly #awaitsLastLines: boolean;
   readonly #disk: InputDisk;
   readonly #clock: Clock;
   readonly #listing: FileListing;
   readonly #archives: LogArchives;
-  readonly #storesArchives: boolean;
-  readonly #changes: FileChanges;
-  readonly #missing: MissingFiles;
+  readonly #scanner: FileScan;
+  readonly #isOurs: (file: TrackedFile) => boolean;
+  /** All files, by split. */
   readonly #files = new Map<string, TrackedFile>();
+  /** Before the first scan, the files with event time that an earlier run has read to their end. */
+  readonly #finished: TrackedFile[] = [];
   /** Files that may have unread records, in reading order. */
   #queue = new Set<TrackedFile>();
   /** At most `maxOpenFiles` open files, least recently read first. */
@@ -71,6 +88,9 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   #nextScanAtMs = -Infinity;
   /** The wall times at which the last two scans started, newest first. */
   #scannedAtMs: readonly (number | undefined)[] = [];
+  #liveLogs: ReadonlySet<string> = new Set();
+  /** Whether a queued file was not found under its name since the queue was last empty. */
+  #hasMissedFile = false;
   #isIdle = false;
   /** Whether the reader has been idle, and has found a file since then. */
   #hasSettled = false;
@@ -88,25 +108,33 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     this.#isTable = context.isTable === true;
     this.#followsClock = context.followsClock === true;
     this.#id = context.id;
-    this.#awaitsLastLines =
-      context.hasDurableCheckpoints === true && settings.lastLine === undefined;
-    this.#disk = disk;
+    this.#hasLaterRuns = context.hasDurableCheckpoints === true;
+    this.#awaitsLastLines = this.#hasLaterRuns && settings.lastLine === undefined;
+    this.#disk = withoutHoles(settings.follow ? disk : new SmallFiles(disk));
     this.#clock = clock;
     this.#startedAtMs = clock.now();
-    this.#listing = new FileListing(disk, settings, context);
-    this.#archives = new LogArchives(disk, this.#listing, clock, context.positions);
-    this.#storesArchives = context.subtask === 0;
-    this.#changes = new FileChanges(disk, this.#listing, this.#archives);
-    this.#missing = new MissingFiles(clock);
+    const { positions, subtask, subtasks } = context;
+    const wasSingleFile =
+      (positions.get(ARCHIVES_SPLIT) as ArchiveList | undefined)?.isSingleFile ??
+      positions.has(basename(settings.directory));
+    this.#listing = new FileListing(
+      this.#disk,
+      { ...settings, readsDates: readsDates(context) },
+      wasSingleFile,
+    );
+    this.#archives = new LogArchives(this.#disk, this.#listing, clock, context);
+    this.#scanner = new FileScan(this.#disk, this.#listing, this.#archives);
+    this.#isOurs = ({ split }) => subtasks === 1 || keyGroup(familyOf(split), subtasks) === subtask;
     for (const [name, stored] of context.positions) {
       if (name === ARCHIVES_SPLIT || (name === "" && stored === undefined)) continue;
       const position = Object(stored) as FilePosition;
       if (typeof position.at !== "number" || typeof position.head !== "string") {
         throw foreignPosition("filesSource", context.id);
       }
-      if (!this.#listing.isOurs(homeOf(name, position))) continue;
-      if (position.missingSinceMs === undefined) this.#track(name, position);
-      else this.#missing.add(name, position);
+      const file = this.#track(name, position);
+      // A followed file is opened in any case, because it holds the watermark until it has settled.
+      if (!settings.follow) file.version = position.version;
+      if (file.version && context.watermarks && this.#isOurs(file)) this.#finished.push(file);
     }
   }
 
@@ -133,6 +161,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
           if (this.#followsClock) yield* this.#reportCaughtUp();
           await pause(this.#clock, pollMs, [this.#signal]);
           this.#nextScanAtMs = -Infinity;
+          this.#hasMissedFile = false;
         }
       }
     } finally {
@@ -146,8 +175,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     const open = [...this.#files.values()].filter(({ isSettled }) => !isSettled);
     if (caughtUpAtMs === undefined || open.some((file) => file.retryAtQuietMs !== undefined))
       return;
-    for (const { name: split, position } of open)
-      yield { records: [], split, position, caughtUpAtMs };
+    for (const { split, position } of open) yield { records: [], split, position, caughtUpAtMs };
     // The unnamed split carries the time while no file is open.
     yield { records: [], position: undefined, isLast: true, caughtUpAtMs };
   }
@@ -155,15 +183,23 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   async *#readNext(): Batches<T> {
     const file = this.#nextFile();
     const reading = this.#open.get(file) ?? (await this.#openFile(file));
-    if (!reading) {
-      // The file was rotated or removed while it waited.
-      file.entry = undefined;
+    if (reading) {
+      this.#open.delete(file);
+      this.#open.set(file, reading);
+    }
+    const mayBeTruncated = this.#settings.follow && !file.position.isCompressed;
+    if (!reading || (mayBeTruncated && !(await reading.isIntact()))) {
+      // The file was rotated, truncated or removed while it waited.
+      await this.#close(file);
+      file.version = undefined;
       this.#queue.delete(file);
       this.#nextScanAtMs = -Infinity;
+      // A directory that changes faster than it is scanned is polled, and not scanned in a loop.
+      const { follow, pollMs } = this.#settings;
+      if (follow && this.#hasMissedFile) await pause(this.#clock, pollMs, [this.#signal]);
+      this.#hasMissedFile = true;
       return;
     }
-    this.#open.delete(file);
-    this.#open.set(file, reading);
     const batch = await this.#read(file, reading);
     // A file that grows as fast as it is read must not starve the others.
     if (reading.isPastOpeningSize && batch.records.length > 0 && this.#queue.delete(file)) {
@@ -190,8 +226,10 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
 
   async #read(file: TrackedFile, reading: FileReading<T>, isRemoved = false): Promise<Batch<T>> {
     const read = await reading.read(this.#clock.now() - file.changedAtMs, isRemoved);
-    const { retryAtQuietMs, hasMore: _, ...batch } = read;
-    file.position = read.position;
+    const { retryAtQuietMs, records, dropped } = read;
+    const version = reading.isExhausted && !read.hasMore ? file.version : undefined;
+    const place = { ...placeOf(file.position), isLog: file.position.isLog || read.position.isLog };
+    file.position = { ...read.position, ...place, version };
     file.retryAtQuietMs = retryAtQuietMs;
     file.isActive = read.hasMore;
     const isUnsorted = file.unsortedUntil !== undefined;
@@ -207,8 +245,11 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     // A table may still be being copied, so it does not report its end before it has first settled.
     const isKnown = hasMore || !this.#isTable || this.#hasSettled;
     return {
-      ...batch,
-      split: file.name,
+      records,
+      dropped,
+      split: file.split,
+      position: file.position,
+      positionBefore: (index) => ({ ...(read.positionBefore!(index) as FilePosition), ...place }),
       ...(isKnown && { hasMore }),
       isLast,
       ...(isUnsorted && { isUnsorted }),
@@ -223,24 +264,14 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     return this.#reading(file, this.#settings, this.#awaitsLastLines);
   }
 
-  /** See `FileInput.settles`. Without modification times, a file counts from the last scan. */
-  async #settles(
-    { name, changedAtMs }: TrackedFile,
-    handle: InputFile,
-    bytes: number,
-  ): Promise<boolean> {
+  /** See `FileInput.settles`. A file has been quiet at least since the last scan. */
+  async #settles({ name, changedAtMs, version }: TrackedFile): Promise<boolean> {
     const { settledAfterMs, pollMs } = this.#settings;
-    const [entry] = await this.#disk.stat([this.#listing.path(name)]);
-    const ageMs =
-      entry?.modifiedAtMs === undefined
-        ? this.#clock.now() - changedAtMs
-        : this.#clock.wallTime() - entry.modifiedAtMs;
-    for (
-      let leftMs = settledAfterMs - Math.max(0, ageMs);
-      !this.#signal.aborted;
-      leftMs -= pollMs
-    ) {
-      if ((await handle.size()) !== bytes) return false;
+    while (!this.#signal.aborted) {
+      const [entry] = await this.#disk.stat([this.#listing.path(name)]);
+      if (entry?.version !== version) return false;
+      const ageMs = this.#clock.wallTime() - (entry?.modifiedAtMs ?? Infinity);
+      const leftMs = settledAfterMs - Math.max(ageMs, this.#clock.now() - changedAtMs);
       if (leftMs <= 0) return true;
       await pause(this.#clock, Math.min(pollMs, leftMs), [this.#signal]);
     }
@@ -253,17 +284,24 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     settings: FilesSourceSettings<T>,
     awaitsLastLine = false,
   ): Promise<FileReading<T> | undefined> {
-    const { name, position } = file;
+    const { split, name, position } = file;
     const handle = await this.#disk.open(this.#listing.path(name));
     if (!handle) return undefined;
     let reading: FileReading<T> | undefined;
     try {
       const fingerprint = await Fingerprint.of(handle);
       if (!(await fingerprint.matches(handle, position))) return undefined;
-      const settles = awaitsLastLine
-        ? (bytes: number) => this.#settles(file, handle, bytes)
-        : undefined;
-      const input = { source: this.#id, split: name, name, settles };
+      if (isEmpty(file) && fingerprint.start.head !== "") return undefined;
+      if (settings.follow || position.isRotated) {
+        // Another file with the same header may have been rotated to this name since the scan.
+        const [entry] = await this.#disk.stat([this.#listing.path(name)]);
+        if (entry?.id !== position.id) return undefined;
+      }
+      const settles = awaitsLastLine ? () => this.#settles(file) : undefined;
+      const isLiveLog = awaitsLastLine && this.#liveLogs.has(split);
+      const stillMs = this.#clock.wallTime() - (position.modifiedAtMs ?? -Infinity);
+      const mayBeUnfinished = this.#hasLaterRuns && Math.abs(stillMs) < MAX_STALL_MS;
+      const input = { source: this.#id, split, name, settles, isLiveLog, mayBeUnfinished };
       reading = new FileReading(input, handle, fingerprint, position, settings);
       return reading;
     } finally {
@@ -281,101 +319,167 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   /** Queues and announces new, grown and renamed files. @throws {StreamError} `position-lost` */
   async *#scan(): Batches<T> {
     if (this.#followsClock) this.#scannedAtMs = [this.#clock.wallTime(), this.#scannedAtMs[0]];
-    const comparison = await this.#compareWithDirectory();
-    const archives = await this.#archives.listOnce();
-    if (archives && this.#storesArchives) {
-      // After a crash without this list, a log that was rotated meanwhile would look like an archive.
-      const needsCheckpoint = this.#settings.follow;
-      yield {
-        records: [],
-        split: ARCHIVES_SPLIT,
-        position: archives,
-        isLast: true,
-        needsCheckpoint,
-      };
+    const changes = await this.#scanner.changes([...this.#files.values()]);
+    yield* this.#storeArchives();
+    // The watermarks of finished files count at the end, as they would have in an earlier run.
+    for (const file of this.#finished.splice(0)) {
+      const { split, name, position } = file;
+      if (changes.unchanged.get(name) === file)
+        yield { records: [], split, position, isLast: true };
     }
-    const { moved } = comparison;
-    // Read what a log had before its rotation first, which keeps its records in order.
-    for (const file of moved) yield* this.#drain(file, false);
-    const found = await this.#changes.identify(comparison, this.#files);
-    const renamed = new Set(found.map(({ renamedFrom }) => renamedFrom));
-    for (const file of moved) {
-      if (!renamed.has(file.name) && file.position.missingSinceMs === undefined) {
-        yield* this.#drain(file, true);
-        await this.#changes.checkRemoved(file, this.#files.values());
-      }
+    const plan = planFiles(changes);
+    const gone = plan.gone.map(({ split }) => this.#files.get(split)!);
+    const names = new Set(changes.files.map(({ name }) => name));
+    const added = new Map(plan.assigned.map((each) => [each.file.name, each]));
+    for (const file of gone.filter(this.#isOurs)) {
+      yield* this.#drain(file);
+      await this.#checkRemoved(file, names.has(file.name), plan.assigned);
+      await this.#warnOfRemoval(file, added);
       await this.#close(file);
       this.#queue.delete(file);
-      this.#files.delete(file.name);
     }
-    const queued = found.map((file) => this.#update(file));
+    const queued: TrackedFile[] = [];
+    for (const assignment of plan.assigned) {
+      const file = await this.#update(assignment);
+      if (this.#isOurs(file)) queued.push(file);
+    }
+    if (this.#awaitsLastLines && !this.#settings.follow && queued.length > 0)
+      this.#liveLogs = liveLogs(this.#files.values().filter(isPresent), this.#clock.wallTime());
     for (const file of queued.toSorted((a, b) => this.#compare(a, b))) this.#queue.add(file);
     for (const file of queued) yield await this.#announce(file);
+    if (gone.some((file) => isLog(file) && isPresent(file)))
+      this.#archives.forgottenAtMs = this.#clock.wallTime();
+    yield* this.#storeArchives();
     // Splits end only after the announcements, because ending one can advance the watermark.
-    for (const { name, position } of moved) {
-      if (this.#files.has(name)) continue;
-      yield renamed.has(name) ? this.#removal(name) : this.#disappearance(name, position);
+    for (const file of gone) {
+      const batch = this.#disappearance(file, names.has(file.name));
+      if (batch && this.#isOurs(file)) yield batch;
     }
-    for (const name of this.#missing.takeDeleted()) yield this.#removal(name);
     const { follow, pollMs } = this.#settings;
     if (follow) yield* this.#settleQuietFiles();
     this.#queue = new Set([...this.#queue].toSorted((a, b) => a.watermarkMs - b.watermarkMs || 0));
     this.#nextScanAtMs = follow ? this.#clock.now() + pollMs : Infinity;
   }
 
-  async #compareWithDirectory(): Promise<Comparison<TrackedFile>> {
-    for (;;) {
-      const comparison = await this.#changes.compare(this.#files);
-      const returned = this.#missing.takeReturned(comparison.unknown);
-      if (returned.size === 0) return comparison;
-      for (const [name, position] of returned) this.#track(name, position);
-    }
+  *#storeArchives(): Generator<Batch<T>, void> {
+    const position = this.#archives.takeUnstored();
+    // After a crash without this list, a log that was rotated meanwhile would look like an archive.
+    const needsCheckpoint = this.#settings.follow && this.#listing.isSelective;
+    if (position)
+      yield { records: [], split: ARCHIVES_SPLIT, position, isLast: true, needsCheckpoint };
   }
 
-  /** Ends the split of a file that is gone. Retains a position if the file may return. */
-  #disappearance(split: string, last: FilePosition): Batch<T> {
+  /** @throws {StreamError} `position-lost` if a selected file has left with unread records. */
+  async #checkRemoved(
+    { name, position }: TrackedFile,
+    isReplaced: boolean,
+    assigned: readonly Assignment[],
+  ): Promise<void> {
+    const { at, head, isEnd, missingSinceMs, rotatedFrom = name } = position;
+    if (isEnd || missingSinceMs !== undefined || (isReplaced && at === 0)) return;
+    const isWanted =
+      (await this.#listing.isWanted(name)) || (await this.#listing.isWanted(rotatedFrom));
+    if (!isWanted || this.#listing.isSkippedLink(name)) return;
+    // Earlier versions could store a position under both the old and the new name.
+    const isCopy = ({ position: other }: Assignment): boolean =>
+      other.isRotated === true && other.head === head && other.at >= at;
+    if (position.name === undefined && assigned.some(isCopy)) return;
+    throw new StreamError(
+      "position-lost",
+      `cannot resume reading ${this.#listing.path(name)} at byte ${at}: it was replaced or removed ` +
+        "before it was read to its end. Restore the file, or exclude it with the matches option",
+    );
+  }
+
+  /** Reports the text that a file which no other file continues may have lost or repeated. */
+  async #warnOfRemoval(file: TrackedFile, added: ReadonlyMap<string, Assignment>): Promise<void> {
+    const { name, position } = file;
+    const { head, sum, hasOpenLine, isRotated, modifiedAtMs = Infinity } = position;
+    if (!isPresent(file) || !(await this.#listing.isWanted(name))) return;
+    const warn = (problem: string): void => warnOfFile({ source: this.#id, name }, problem);
+    if (hasOpenLine)
+      warn('is gone before its last line had a line end. To read such lines, set lastLine: "read"');
+    const start = added.get(name)?.file.start;
+    const hasSameLines = start?.head === head && /^(..)+0a../.test(head);
+    if (position.at > 0 && (hasSameLines || (start && start.sum?.crc32 === sum?.crc32)))
+      warn("was edited or replaced by a similar file, and is read again from its start");
+    if (isRotated) return;
+    const others = this.#listing.unselected.filter((other) => {
+      if (added.has(other) || !other.includes(basename(name))) return false;
+      const stem = other.replace(/\.[a-z]\w*$/i, "");
+      return stem !== other && [...earlierNames(stem), ...namesAbove(stem)].includes(name);
+    });
+    const entries = await this.#disk.stat(others.map((other) => this.#listing.path(other)));
+    const newer = others.find((_, at) => (entries[at]?.modifiedAtMs ?? 0) > modifiedAtMs);
+    if (newer) warn(`may have unread lines in ${newer}. Only gzip and zstd can be decompressed`);
+  }
+
+  /**
+   * Ends the split of a file that is gone. If it vanished with its directory, as when a volume is not
+   * mounted, its position is retained. Returns `undefined` if that is already stored.
+   */
+  #disappearance(file: TrackedFile, isReplaced: boolean): Batch<T> | undefined {
+    const { split, name, position } = file;
+    const nowMs = this.#clock.wallTime();
+    const { missingSinceMs = nowMs } = position;
     const isDeleted =
-      last.head === "" ||
-      homeOf(split, last) !== split ||
-      this.#listing.showsDeleted(split, last.directoryId);
-    if (isDeleted) return this.#removal(split);
-    const position = this.#missing.add(split, last);
-    return { records: [], split, position, isLast: true };
-  }
-
-  /** A single log keeps its name, which tells the next run that its path is not a mistake. */
-  #removal(split: string): Batch<T> {
-    const isRemoved = !this.#listing.isSingleFile || split !== basename(this.#settings.directory);
-    return { records: [], split, position: VACATED, isLast: true, isRemoved };
-  }
-
-  /** Reads the rest of a moved file if it is still open. */
-  async *#drain(file: TrackedFile, isRemoved: boolean): Batches<T> {
-    const reading = this.#open.get(file);
-    if (!reading || file.position.head === "" || !(await reading.isIntact())) return;
-    this.#queue.add(file);
-    while (this.#queue.has(file)) {
-      const batch = await this.#read(file, reading, isRemoved);
-      yield { ...batch, isLast: false };
+      isReplaced ||
+      isEmpty(file) ||
+      missingSinceMs <= nowMs - MAX_MISSING_MS ||
+      this.#listing.isSkippedLink(name) ||
+      this.#listing.showsDeleted(name, position.directoryId);
+    if (isDeleted) {
+      this.#files.delete(split);
+      return { records: [], split, position, isLast: true, isRemoved: true };
     }
+    if (position.missingSinceMs !== undefined) return undefined;
+    file.position = { ...position, missingSinceMs, version: undefined };
+    file.version = file.retryAtQuietMs = undefined;
+    file.isSettled = true;
+    return { records: [], split, position: file.position, isLast: true };
+  }
+
+  /** Reads the rest of a removed file if it is still open. */
+  async *#drain(file: TrackedFile): Batches<T> {
+    const reading = this.#open.get(file);
+    if (!reading || isEmpty(file) || !(await reading.isIntact())) return;
+    this.#queue.add(file);
+    while (this.#queue.has(file))
+      yield { ...(await this.#read(file, reading, true)), isLast: false };
   }
 
   /** Orders files by name, except that a log follows the files that it was rotated to. */
   #compare(a: TrackedFile, b: TrackedFile): number {
+    const { isSelective } = this.#listing;
     const rank = ({ name, position }: TrackedFile): number =>
-      position.isRotated ? 0 : this.#listing.isSelective && name === logOf(name) ? 2 : 1;
-    return rank(a) - rank(b) || (rank(a) === 0 ? 0 : a.name < b.name ? -1 : 1);
+      position.isRotated ? 0 : isSelective && earlierNames(name).length === 0 ? 2 : 1;
+    const olderMs = (a.position.createdAtMs ?? 0) - (b.position.createdAtMs ?? 0);
+    return rank(a) - rank(b) || (rank(a) === 0 ? olderMs : a.name < b.name ? -1 : 1);
   }
 
-  #update({ name, position, entry }: FoundFile): TrackedFile {
-    const file = this.#files.get(name) ?? this.#track(name, position);
-    const { missingSinceMs: _, ...present } = position;
+  async #update({ known, position, file: seen }: Assignment): Promise<TrackedFile> {
+    const { name, entry, isCompressed } = seen;
+    const file = known
+      ? this.#files.get(known.split)!
+      : this.#track(this.#newSplit(position.rotatedFrom ?? name), position);
+    if (position.isTorn && !known?.position.isTorn && this.#isOurs(file)) {
+      const problem = "was cut off inside a line by the log's truncation, so that line is left out";
+      warnOfFile({ source: this.#id, name }, `${problem}. Rotate the log by renaming it`);
+    }
+    const { id, createdAtMs, at } = file.position;
+    if (file.name !== name || id !== entry.id || createdAtMs !== entry.createdAtMs || at === 0)
+      await this.#close(file);
+    file.name = name;
     file.position = {
-      ...present,
+      ...position,
+      name,
+      id: entry.id,
+      isCompressed,
       directoryId: this.#listing.directoryIdOf(name),
       createdAtMs: entry.createdAtMs,
+      bornAtMs: entry.bornAtMs,
     };
-    file.entry = entry;
+    file.version = entry.version;
     file.changedAtMs = this.#clock.now();
     file.isSettled = false;
     this.#hasSettled ||= this.#isIdle;
@@ -383,9 +487,16 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     return file;
   }
 
+  /** Returns a file's name, with a number if the split of an earlier file has that name. */
+  #newSplit(name: string): string {
+    let split = name;
+    for (let number = 2; this.#files.has(split); number++) split = `${name}#${number}`;
+    return split;
+  }
+
   /** A file of a directory holds the watermark at its next record, or at its oldest if unsorted. */
   async #announce(file: TrackedFile): Promise<Batch<T>> {
-    const { name: split, position } = file;
+    const { split, position } = file;
     const batch = { records: [], split, position, hasMore: true };
     if (file.unsortedUntil !== undefined) return { ...batch, isUnsorted: true };
     const isKnown = file.watermarkMs > -Infinity || position.isEnd;
@@ -421,19 +532,20 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     return undefined;
   }
 
-  #track(name: string, position: FilePosition): TrackedFile {
+  #track(split: string, position: FilePosition): TrackedFile {
     const file = {
-      name,
+      split,
+      name: position.name ?? split,
       position,
-      entry: undefined,
+      version: undefined,
       changedAtMs: this.#clock.now(),
       retryAtQuietMs: undefined,
-      isSettled: false,
+      isSettled: position.missingSinceMs !== undefined,
       watermarkMs: -Infinity,
       unsortedUntil: undefined,
       isActive: false,
     };
-    this.#files.set(name, file);
+    this.#files.set(split, file);
     return file;
   }
 
@@ -453,7 +565,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
       } else if (quietMs > settledAfterMs && !this.#queue.has(file)) {
         file.isSettled = true;
         this.#isIdle = --remaining === 0 && !this.#watermarks;
-        const { name: split, position } = file;
+        const { split, position } = file;
         yield { records: [], split, position, isLast: true, isIdle: this.#isIdle };
       }
     }
@@ -463,4 +575,8 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     this.#isIdle = true;
     yield { records: [], position: undefined, isLast: true, isIdle: true };
   }
+}
+
+function isPresent({ position }: TrackedFile): boolean {
+  return position.missingSinceMs === undefined;
 }

@@ -32,7 +32,8 @@ export interface FilesSourceOptions<T> {
   /**
    * Whether to read subdirectories, except those with hidden names.
    *
-   * @default only partitions, which are named like `day=2026-03-02`
+   * @default partitions such as `day=2026-03-02`, and dates such as `2026/03/02` if the first
+   * files that the source finds are all in those
    */
   readonly recursive?: boolean;
   /**
@@ -46,9 +47,11 @@ export interface FilesSourceOptions<T> {
    * How to treat a last line that has no line end, without `follow`. `"read"` reads it at once; if
    * it then grows, the next run reads the whole line again. `"wait"` leaves it for the next run.
    *
-   * @default With stored checkpoints, the line is read once the file has not grown for
-   * `settledAfterMs`, and left for the next run if the file keeps growing. Otherwise it is read at
-   * once. A line that grows after it was read fails the source with `position-lost`.
+   * @default Without stored checkpoints, the line is read at once. With them, the line of a log
+   * (a file that is named like `app.log` or was seen to grow) waits until the log is rotated, has a
+   * successor with a later date, or has not changed for a day. That of any other file is read once
+   * the file has not changed for `settledAfterMs`. If it then grows, the source warns and reads the
+   * whole line again.
    */
   readonly lastLine?: "read" | "wait";
   /** Interval between checks for new and grown files with `follow`, in ms. @default 1000 */
@@ -62,7 +65,7 @@ export interface FilesSourceOptions<T> {
   readonly settledAfterMs?: number;
   /**
    * Maximum number of files that a subtask has open. If more files overlap in event time, the others
-   * wait and hold the watermark back. Checking the directory briefly opens one more file.
+   * wait and hold the watermark back. Checking the directory briefly opens up to two more.
    *
    * @default 64
    */
@@ -116,32 +119,19 @@ const DEPENDENCY_RULES: OptionRules<FilesSourceDependencies> = {
 };
 
 /**
- * Reads the files of a directory. Each file is a split with the file's name, and its position is a
- * byte offset. Files are assigned to subtasks by name, and a log stays with its rotated files.
- * A subtask reads its files in name order, or by lowest watermark if the source has event time.
- * With event time and `follow`, the first subtask reads all files.
+ * Reads the files of a directory. Each file is a split, which has the file's first name (that of
+ * its log, if it is not selected), and a number such as `#2` if an earlier file still has a split of that name. Files are assigned to
+ * subtasks by name, and a log stays with its rotated files. With `follow`, the first subtask reads
+ * all files. A subtask reads in name order, or by lowest watermark if the source has event time.
  *
- * A file is recognized by its first bytes and by the last bytes that were read, so reading resumes
- * in a log that was renamed or compressed. If a file is removed before it was read to its end, the
- * source fails with `position-lost`. If `directory` does not exist, it fails with `invalid-option`.
- *
- * The compared ranges are the first 4 KiB and the last 4 KiB that were read (8 bytes, if the file
- * is compressed). A change between them is not noticed, and a new file that has both ranges of one
- * that was removed since the last poll counts as renamed, unless it is newer and has an unrelated
- * name. A file that is compressed again with other
- * settings counts as another file. A compressed file is decompressed from its start each time
+ * A file retains its position under any name, for as long as it starts with the bytes that were
+ * read. If it no longer does, or is gone, a file that starts with them continues the position if it
+ * has the same name, or a name that a rotation gives it. Any other selected file is read from its
+ * start, also one that was edited. A compressed file is decompressed from its start each time
  * reading resumes in it.
  *
- * A finished file that is overwritten is read from its start if it differs in the first 64 bytes.
- * Otherwise the source fails with `position-lost`, unless the file has only grown.
- *
- * The last line of a rotated log is read even without a line end, after `settledAfterMs`. Rotated
- * files that `matches` does not select and that exist at the source's first start are never read,
- * and neither are later ones of the same log with the same first 4 KiB. All others are read, so a
- * log may be created and rotated several times between two polls or runs.
- *
- * With `copytruncate`, a copy is skipped until the log is truncated. A source that selects both
- * files and first starts between the copying and the truncation reads both.
+ * If a file is removed before it was read to its end, the source fails with `position-lost`. If
+ * `directory` does not exist, it fails with `invalid-option`.
  *
  * With event time, the source looks ahead in each file, so that reading one file does not make the
  * records of another late. A file that waits for its turn holds the watermark at its first record,
@@ -155,8 +145,7 @@ const DEPENDENCY_RULES: OptionRules<FilesSourceDependencies> = {
  * - In a mostly sorted file, a record that is over a week older than the first one is ignored.
  * - The only file of a directory counts as sorted unless over half of its records are out of order.
  *
- * A symbolic link is skipped if the source also selects its target. Hard links, and several links
- * to a file that is not selected, are each read. Selecting the output of a `filesSink` in the same
+ * A file and its links are read once. Selecting the output of a `filesSink` in the same
  * pipeline fails the run with `invalid-graph`; that check does not resolve links.
  *
  * @throws {StreamError} `invalid-option`
@@ -179,9 +168,8 @@ export function filesSource<T>(
   const source: Source<T> & ReadsFiles = {
     isEndless: settings.follow,
     open(context) {
-      // Only one reader can know that no older file is about to be read elsewhere.
-      const hasOneReader = settings.follow && context.watermarkBefore !== undefined;
-      if (!hasOneReader) return new FilesReader(settings, context, disk, clock);
+      // Only one reader can know where a file went, and that no older one is about to be read.
+      if (!settings.follow) return new FilesReader(settings, context, disk, clock);
       if (context.subtask > 0) return [];
       return new FilesReader(settings, { ...context, subtasks: 1 }, disk, clock);
     },

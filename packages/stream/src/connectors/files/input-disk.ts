@@ -18,6 +18,10 @@ export interface Entry {
   readonly modifiedAtMs?: number;
   /** The wall time of the creation, or of the last modification if that is earlier or all there is. */
   readonly createdAtMs?: number;
+  /** The wall time of the creation, with its fraction, if the file system has it. */
+  readonly bornAtMs?: number | undefined;
+  /** Whether the file has several hard links. */
+  readonly isLinked?: boolean;
   /** The final target of a symbolic link, relative to the link's directory, with slashes. */
   readonly target?: string;
 }
@@ -25,6 +29,8 @@ export interface Entry {
 /** The file operations of `filesSource`. A path that does not exist gives `undefined`. */
 export interface InputDisk {
   list(directory: string): Promise<readonly string[] | undefined>;
+  /** Returns the names in a directory that may be directories. `stat` confirms that. */
+  subdirectories(directory: string): Promise<readonly string[]>;
   stat(paths: readonly string[]): Promise<readonly (Entry | undefined)[]>;
   open(path: string): Promise<InputFile | undefined>;
 }
@@ -32,7 +38,7 @@ export interface InputDisk {
 /** Maximum number of `stat` calls in flight. They use no file descriptors. */
 const MAX_CONCURRENT_STATS = 64;
 
-/** Number of leading bytes that stand in for the modification time, which `FileSystem` lacks. */
+/** Number of bytes at each end that stand in for the modification time, which `FileSystem` lacks. */
 const VERSION_BYTES = 4_096;
 
 /** A byte that `decodeName` has escaped. */
@@ -46,12 +52,14 @@ export function inputDisk(fileSystem: FileSystem): InputDisk {
   if (fileSystem === systemFileSystem) {
     return {
       list: (directory) => ifExists(listNames(directory)),
+      subdirectories: async (directory) => (await ifExists(listDirectories(directory))) ?? [],
       stat: statAll,
       open: (path) => ifExists(openReadOnly(path)),
     };
   }
   const disk: InputDisk = {
     list: (directory) => ifExists(fileSystem.list(directory)),
+    subdirectories: async (directory) => (await disk.list(directory)) ?? [],
     open: (path) => ifExists(fileSystem.open(path)),
     stat: async (paths) => {
       const entries: (Entry | undefined)[] = [];
@@ -81,6 +89,15 @@ async function listNames(directory: string): Promise<readonly string[]> {
   return (await names).map(decodeName).toSorted();
 }
 
+async function listDirectories(directory: string): Promise<readonly string[]> {
+  const options = { encoding: "latin1", withFileTypes: true } as const;
+  const entries = await readdir(encodePath(directory), options).catch(rethrow("list", directory));
+  return entries
+    .filter((entry) => !entry.isFile())
+    .map(({ name }) => decodeName(Buffer.from(name, "latin1")))
+    .toSorted();
+}
+
 async function statAll(paths: readonly string[]): Promise<readonly (Entry | undefined)[]> {
   const entries: (Entry | undefined)[] = [];
   for (let at = 0; at < paths.length; at += MAX_CONCURRENT_STATS) {
@@ -97,10 +114,12 @@ async function statOne(path: string): Promise<Entry> {
   const stats = isLink ? await stat(encodePath(path), { bigint: true }).catch(fail) : own;
   const kind = stats.isFile() ? "file" : stats.isDirectory() ? "directory" : "other";
   const id = `${stats.dev}:${stats.ino}`;
-  const version = `${id}:${stats.size}:${stats.mtimeNs}`;
+  const version = `${id}:${stats.size}:${stats.mtimeNs}:${stats.ctimeNs}`;
   const modifiedAtMs = Number(stats.mtimeMs);
   const createdAtMs = Math.min(modifiedAtMs, Number(stats.birthtimeMs) || Infinity);
-  const entry = { kind, id, version, modifiedAtMs, createdAtMs } as const;
+  const bornAtMs = Number(stats.birthtimeNs) / 1e6 || undefined;
+  const isLinked = stats.nlink > 1n;
+  const entry = { kind, id, version, modifiedAtMs, createdAtMs, bornAtMs, isLinked } as const;
   return isLink && kind === "file" ? { ...entry, target: await targetOf(path).catch(fail) } : entry;
 }
 
@@ -112,9 +131,11 @@ async function targetOf(link: string): Promise<string> {
 
 async function statByOpening(disk: InputDisk, path: string): Promise<Entry | undefined> {
   const version = await withFile(disk, path, async (file) => {
-    const head = Buffer.alloc(VERSION_BYTES);
-    await file.read(head, 0);
-    return `${await file.size()}:${crc32(head)}`;
+    const size = await file.size();
+    const ends = Buffer.alloc(2 * VERSION_BYTES);
+    await file.read(ends.subarray(0, VERSION_BYTES), 0);
+    if (size > VERSION_BYTES) await file.read(ends.subarray(VERSION_BYTES), size - VERSION_BYTES);
+    return `${size}:${crc32(ends)}`;
   });
   if (version !== undefined) return { kind: "file", id: path, version };
   return (await disk.list(path)) && { kind: "directory", id: path, version: "" };

@@ -1,7 +1,11 @@
-import type { Clock } from "@quorate/runtime";
+import { posix } from "node:path";
+import { type Clock, FileSystemError } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
+import type { SourceContext } from "../../graph/connector.ts";
 import { type FilePosition, Fingerprint } from "./file-identity.ts";
-import { type FileListing, hasLongDate, logOf } from "./file-listing.ts";
+import type { FileListing, ListedFile } from "./file-listing.ts";
 import { type Entry, type InputDisk, withFile } from "./input-disk.ts";
+import { isLogName } from "./log-names.ts";
 
 /** The split whose position is the `ArchiveList`. No file can have this name. */
 export const ARCHIVES_SPLIT = "/";
@@ -11,95 +15,140 @@ export interface ArchiveList {
   readonly listedAtMs: number;
   /** The checksums of the archives of each log that was selected then. */
   readonly logs: readonly (readonly [log: string, checksums: readonly number[]])[];
+  /** Whether the source reads a single file. Absent in the lists of 0.3.0, which are incomplete. */
+  readonly isSingleFile?: boolean;
+  /**
+   * Whether subdirectories with dates as names are read by default. They are if the first files that
+   * the source found were all in them. Otherwise they may hold files that were read and put aside.
+   */
+  readonly readsDates?: boolean | undefined;
+  /** When the source last dropped the position of a log. Older backups may repeat what it read. */
+  readonly forgottenAtMs?: number | undefined;
+}
+
+/** Returns `ArchiveList.readsDates` for a source that starts with this context. */
+export function readsDates({ positions, isResumed }: SourceContext): boolean | undefined {
+  const list = positions.get(ARCHIVES_SPLIT) as ArchiveList | undefined;
+  if (list?.isSingleFile !== undefined) return list.readsDates;
+  return isResumed || positions.size > 0 ? false : undefined;
 }
 
 /** The file system's clock may be behind the source's by this much. */
 const MAX_CLOCK_SKEW_MS = 60_000;
+/** The names of rotated files that the lists of earlier versions cover. */
+const LISTED_BY_0_2 = /([.-]\d{8}|\.\d+)(\.(gz|zst))?$/;
+const LISTED_BY_0_3 = /[._-]\d{4}-\d\d-\d\d([T._-]\d+)*(\.log)?(\.(gz|zst))?$/;
+const SHOWN_NAMES = 3;
 
 /**
  * Recognizes archives: rotated files that the options do not select, and that existed before the
- * source's first start. They are never read. Other rotated files were a log at some later time.
+ * source's first start. They are not read. Other rotated files were a log at some later time.
  */
 export class LogArchives {
+  /** See `ArchiveList.forgottenAtMs`. */
+  forgottenAtMs: number | undefined;
   readonly #disk: InputDisk;
   readonly #listing: FileListing;
-  readonly #clock: Clock;
-  readonly #positions: ReadonlyMap<string, unknown>;
-  #listedAtMs: number | undefined;
+  readonly #context: SourceContext;
+  readonly #stored: ArchiveList | undefined;
   readonly #checksums = new Map<string, Set<number>>();
-  /** The `Entry.version` of each recognized archive, so that polls do not open it again. */
-  readonly #versions = new Map<string, string>();
+  readonly #listedAtMs: number;
+  #isListed: boolean;
+  /** The list that the checkpoints have, or will get. */
+  #current: ArchiveList | undefined;
 
-  constructor(
-    disk: InputDisk,
-    listing: FileListing,
-    clock: Clock,
-    positions: ReadonlyMap<string, unknown>,
-  ) {
+  constructor(disk: InputDisk, listing: FileListing, clock: Clock, context: SourceContext) {
     this.#disk = disk;
     this.#listing = listing;
-    this.#clock = clock;
-    this.#positions = positions;
-    const stored = positions.get(ARCHIVES_SPLIT) as ArchiveList | undefined;
-    this.#listedAtMs = stored?.listedAtMs;
-    for (const [log, checksums] of stored?.logs ?? []) this.#checksums.set(log, new Set(checksums));
+    this.#context = context;
+    this.#stored = context.positions.get(ARCHIVES_SPLIT) as ArchiveList | undefined;
+    this.#listedAtMs = this.#stored?.listedAtMs ?? clock.wallTime();
+    this.#current = this.#stored;
+    this.forgottenAtMs = this.#stored?.forgottenAtMs;
+    this.#isListed = this.#stored?.isSingleFile !== undefined;
+    for (const [log, checksums] of this.#stored?.logs ?? []) this.#add(log, checksums);
+    for (const [name, position] of context.positions) {
+      const { archives } = Object(position) as FilePosition;
+      if (archives) this.#add(name, archives);
+    }
   }
 
-  /** Lists the archives of all subtasks after the first listing. Returns the list if it is new. */
-  async listOnce(): Promise<ArchiveList | undefined> {
-    if (this.#listedAtMs !== undefined || !this.#listing.isSelective) return undefined;
-    this.#listedAtMs = this.#clock.wallTime();
-    const isListed = this.#takeFromPositions();
-    for (const name of await this.#listing.unselectedRotations()) {
-      const checksum = isListed(name) ? undefined : await this.#checksum(name);
-      this.#add(name, checksum === undefined ? [] : [checksum]);
+  /** Records the archives in the first listing, and warns of all that the source leaves out. */
+  async listOnce(listed: ReadonlyMap<string, ListedFile>): Promise<void> {
+    if (this.#isListed) return;
+    this.#isListed = true;
+    const archives: string[] = [];
+    for (const file of listed.values()) {
+      const { name, logs, isSelected } = file;
+      if (isSelected && isLogName(name)) this.#add(name, []);
+      if (isSelected || logs.length === 0 || this.#wasListed(file)) continue;
+      const fingerprint = await withFile(this.#disk, this.#listing.path(name), (opened) =>
+        Fingerprint.of(opened),
+      ).catch((error: unknown) => {
+        if (!(error instanceof FileSystemError)) throw error;
+      });
+      if (!fingerprint || fingerprint.size === 0) continue;
+      for (const log of logs) this.#add(log, [fingerprint.checksum]);
+      if (logs.some((log) => listed.has(log))) archives.push(name);
     }
-    for (const log of this.#listing.selectedLogs()) this.#add(log, []);
+    if (this.#context.subtask > 0) return;
+    if (!this.#listing.isSingleFile && this.#context.positions.size === 0)
+      this.#warn(archives, "were rotated before its first run", "select them with matches");
+    const directories = await this.#listing.skippedDirectories();
+    this.#warn(directories, "are subdirectories", "set recursive to true; false silences this");
+  }
+
+  /** Returns the list if it has changed, and if this subtask has to store it. */
+  takeUnstored(): ArchiveList | undefined {
+    const { isSingleFile, readsDates: dates } = this.#listing;
+    const facts = { isSingleFile, readsDates: dates, forgottenAtMs: this.forgottenAtMs };
+    const keys = Object.keys(facts) as (keyof typeof facts)[];
+    const isStored = keys.every((key) => this.#current?.[key] === facts[key]);
+    if (isStored || this.#context.subtask > 0) return undefined;
     const logs = [...this.#checksums].map(([log, checksums]) => [log, [...checksums]] as const);
-    return { listedAtMs: this.#listedAtMs, logs };
+    this.#current = { listedAtMs: this.#listedAtMs, logs, ...facts };
+    return this.#current;
   }
 
-  /**
-   * Whether a file that the options do not select is an archive. An old file is opened only if its
-   * log was rotated: a mirror preserves modification times, so its new rotations can look old.
-   */
-  async has(name: string, entry: Entry, wasLogRotated: boolean): Promise<boolean> {
-    const { version, modifiedAtMs = Infinity } = entry;
-    if (this.#versions.get(name) === version) return true;
-    const checksums = this.#checksums.get(logOf(name));
-    const isOld = modifiedAtMs < (this.#listedAtMs ?? -Infinity) - MAX_CLOCK_SKEW_MS;
+  /** Whether a file was last written before the first start. A mirror's new files can look so. */
+  isOld({ modifiedAtMs = Infinity }: Entry): boolean {
+    return modifiedAtMs < this.#listedAtMs - MAX_CLOCK_SKEW_MS;
+  }
+
+  /** Whether a file that the options do not select is an archive. */
+  has({ logs, entry }: ListedFile, { checksum }: Fingerprint): boolean {
+    const lists = logs.flatMap((log) => this.#checksums.get(log) ?? []);
     // Without a list, the log was selected, mounted or moved here since the first start.
-    if (!checksums || (isOld && !wasLogRotated)) return isOld;
-    const checksum = await this.#checksum(name);
-    if (checksum === undefined || !checksums.has(checksum)) return false;
-    this.#versions.set(name, version);
-    return true;
+    if (lists.length === 0) return logs.length > 0 && this.isOld(entry);
+    return lists.some((checksums) => checksums.has(checksum));
   }
 
-  /**
-   * Adds the archives that earlier versions stored in each log's position. Returns a test of
-   * whether those cover a name.
-   */
-  #takeFromPositions(): (name: string) => boolean {
-    const listed = new Set<string>();
-    const dated = new Set<string>();
-    for (const [name, position] of this.#positions) {
-      const { archives, hasDatedArchives } = Object(position) as FilePosition;
-      if (!archives) continue;
-      listed.add(logOf(name));
-      if (hasDatedArchives) dated.add(logOf(name));
-      if (archives.length > 0) this.#add(name, archives);
-    }
-    return (name) => (hasLongDate(name) ? dated : listed).has(logOf(name));
+  /** Whether an earlier version would have listed the file, had it existed at the first start. */
+  #wasListed({ name, logs }: ListedFile): boolean {
+    return logs.some((log) => {
+      if (posix.dirname(log) !== posix.dirname(name)) return false;
+      const { archives, hasDatedArchives } = Object(
+        this.#context.positions.get(log),
+      ) as FilePosition;
+      if (!LISTED_BY_0_3.test(name))
+        return LISTED_BY_0_2.test(name) && Boolean(this.#stored ?? archives);
+      return !name.includes("__") && Boolean(this.#stored ?? hasDatedArchives);
+    });
   }
 
-  #add(name: string, checksums: readonly number[]): void {
-    const all = this.#checksums.getOrInsert(logOf(name), new Set());
+  #warn(names: readonly string[], reason: string, remedy: string): void {
+    if (names.length === 0) return;
+    const more = names.length > SHOWN_NAMES ? ` and ${names.length - SHOWN_NAMES} more` : "";
+    emitWarning(
+      "QUORATE_STREAM_INPUT_FILES",
+      `the source ${this.#context.id} skips entries that ${reason}: ` +
+        `${names.slice(0, SHOWN_NAMES).join(", ")}${more}. To read them, ${remedy}`,
+      { source: this.#context.id },
+    );
+  }
+
+  #add(log: string, checksums: readonly number[]): void {
+    const all = this.#checksums.getOrInsert(log, new Set());
     for (const checksum of checksums) all.add(checksum);
-  }
-
-  async #checksum(name: string): Promise<number | undefined> {
-    const path = this.#listing.path(name);
-    return (await withFile(this.#disk, path, (file) => Fingerprint.of(file)))?.checksum;
   }
 }

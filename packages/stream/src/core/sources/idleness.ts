@@ -37,7 +37,7 @@ export class Idleness {
    */
   exclude(forMs: number, mayBeQuiet: boolean): void {
     const quietMs = mayBeQuiet ? Math.min(forMs, MAX_BLOCKED_SHARE * this.afterMs) : 0;
-    this.#splits.notRead(forMs - quietMs);
+    if (forMs !== quietMs) this.#splits.notRead(forMs - quietMs);
   }
 
   /**
@@ -50,6 +50,7 @@ export class Idleness {
 
   /** Marks the splits that have timed out, and returns what has become idle. */
   expire(): "nothing" | "splits" | "source" {
+    if (this.afterMs === Infinity) return "nothing";
     const sinceMs = this.#tickedAtMs - this.afterMs;
     if (!this.#splits.goIdle(sinceMs)) return "nothing";
     return this.#splits.isIdle(sinceMs) ? "source" : "splits";

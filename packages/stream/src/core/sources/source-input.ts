@@ -50,6 +50,8 @@ export class SourceInput<T> {
   isAhead = false;
   /** Set while the source has been asked for a batch and has not delivered one. */
   isReadPending = false;
+  /** Whether a checkpoint has a state of this source. */
+  readonly isResumed: boolean;
   /** Set while the source's position cannot be resumed. See `Batch.defersCheckpoints`. */
   defersCheckpoints = false;
   /** Set by `Batch.needsCheckpoint`, until the subtask has passed the request on. */
@@ -102,6 +104,7 @@ export class SourceInput<T> {
     this.#onError = onError;
     this.#onDropped = onDropped;
     const states = (restored.at(-1)?.own ?? []).map((own) => codec.decode(own) as SourceState);
+    this.isResumed = states.length > 0;
     this.#splits = new SourceSplits(states, subtask, processingTime.nowMs, context.horizonMs);
     this.#table = table && new TableLoad(table);
     const idleAfterMs = table?.loadedAfterMs ?? strategy.idleAfterMs;

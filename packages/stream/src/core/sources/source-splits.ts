@@ -1,3 +1,4 @@
+import { MinHeap } from "@quorate/runtime/min-heap/internal";
 import { resumedWatermarkMs } from "../time/resumed-watermark.ts";
 
 /** A split (partition or file) of a source, as tracked by the subtask that reads it. */
@@ -29,6 +30,11 @@ export interface SlowestSplit {
   readonly lastRecordAtMs: number;
   /** Watermark of the source's fastest split, which may be this one. */
   readonly highestWatermarkMs: number;
+}
+
+interface Ranked {
+  readonly split: Split;
+  readonly watermarkMs: number;
 }
 
 interface SplitState {
@@ -69,6 +75,13 @@ export class SourceSplits {
   readonly #known = new Map<string, Split>();
   /** The known splits that have not ended. */
   readonly #open = new Set<Split>();
+  /**
+   * The open splits by watermark. An entry is corrected when it reaches the top, which works because
+   * watermarks only rise.
+   */
+  readonly #byWatermark = new MinHeap<Ranked>((a, b) => a.watermarkMs < b.watermarkMs);
+  /** The splits in `#byWatermark`, including those that have ended since. */
+  readonly #ranked = new Set<Split>();
   readonly #restored = new Map<string, SplitState>();
   readonly #removed: string[] = [];
   readonly #copiesRestored: boolean;
@@ -116,7 +129,7 @@ export class SourceSplits {
       isKnown: false,
     };
     this.#known.set(name, split);
-    this.#open.add(split);
+    this.#reopen(split);
     return split;
   }
 
@@ -127,7 +140,7 @@ export class SourceSplits {
 
   /** Records whether a split has ended. A later batch can reopen it. */
   setEnded(split: Split, isEnded: boolean): void {
-    if (!isEnded) return void this.#open.add(split);
+    if (!isEnded) return this.#reopen(split);
     this.#open.delete(split);
     this.#activeAtMs = Math.max(this.#activeAtMs, split.activeAtMs);
     this.#highestEndedMs = Math.max(this.#highestEndedMs, split.watermarkMs);
@@ -136,17 +149,27 @@ export class SourceSplits {
   /** Forgets a split that has ended. */
   remove({ name }: Split): void {
     this.#known.delete(name);
+    if (this.#ranked.size > 2 * this.#known.size)
+      this.#byWatermark.retain(({ split }) => this.#open.has(split) || !this.#ranked.delete(split));
     if (this.#restored.delete(name) && !this.#copiesRestored) this.#removed.push(name);
   }
 
   /** Returns the lowest watermark of the active splits other than `except`, or `Infinity`. */
   othersMs(except?: Split): number {
-    let leastMs = Infinity;
-    for (const split of this.#open) {
-      if (split === except || split.isIdle) continue;
-      if (split.watermarkMs === -Infinity) return -Infinity;
-      leastMs = Math.min(leastMs, split.watermarkMs);
+    const heap = this.#byWatermark;
+    const passed: Ranked[] = [];
+    for (let top = heap.peek(); top; top = heap.peek()) {
+      const { split } = top;
+      const isOpen = this.#open.has(split);
+      const hasRisen = split.watermarkMs > top.watermarkMs;
+      if (isOpen && !hasRisen && split !== except && !split.isIdle) break;
+      heap.pop();
+      if (!isOpen) this.#ranked.delete(split);
+      else if (hasRisen) heap.push({ split, watermarkMs: split.watermarkMs });
+      else passed.push(top);
     }
+    const leastMs = heap.peek()?.watermarkMs ?? Infinity;
+    for (const ranked of passed) heap.push(ranked);
     return leastMs;
   }
 
@@ -241,6 +264,13 @@ export class SourceSplits {
     }
     const removed = this.#removed.length > 0 && { removed: this.#removed };
     return { watermarkMs: this.watermarkMs, splits, ...removed };
+  }
+
+  #reopen(split: Split): void {
+    this.#open.add(split);
+    if (this.#ranked.has(split)) return;
+    this.#ranked.add(split);
+    this.#byWatermark.push({ split, watermarkMs: split.watermarkMs });
   }
 
   #highestMs(): number {

@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, utimesSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { ARCHIVES_SPLIT } from "../../../src/connectors/files/log-archives.ts";
 import { filesSource } from "../../../src/files.ts";
 import { createPipeline, memoryCheckpoints, MemorySink, type Source } from "../../../src/index.ts";
 import { runSubtasks } from "../../run/in-one-thread.ts";
@@ -17,7 +18,7 @@ function restarting(source: Source<string>) {
     let restored: string[] = [];
     const pipeline = createPipeline();
     const open: Source<string>["open"] = (context) => {
-      restored = [...context.positions.keys()].toSorted();
+      restored = [...context.positions.keys()].filter((name) => name !== ARCHIVES_SPLIT).toSorted();
       return source.open(context);
     };
     pipeline.from({ open }).named("in").to(sink, "out");
@@ -120,8 +121,10 @@ describe.each([
   });
 
   it("a newer file with the same name and content is read", async () => {
-    const { run, bringBack } = await vanish(-3_600_000);
+    const { run, bringBack, file } = await vanish(-3_600_000);
     bringBack();
+    writeFileSync(`${file}.new`, "milk\n");
+    renameSync(`${file}.new`, file);
     expect((await run()).records).toEqual(["milk", "milk"]);
   });
 

@@ -45,3 +45,16 @@ it.each([
   const last = await batchesOf(filesSource(lines, { fileSystem }), positionsOf(batches, positions));
   expect(last.flatMap((batch) => batch.records)).toEqual([]);
 });
+
+it("an extracted copy is not read after its archive has been rotated further", async () => {
+  const fileSystem = await diskWith({ "app.log.1.gz": gzipSync("a\nb\n") });
+  let positions = positionsOf(await batchesOf(filesSource(lines, { fileSystem })));
+  await append(fileSystem, "app.log.1", "a\nb\n");
+  for (const number of [0, 1, 2]) {
+    if (number > 0)
+      await fileSystem.rename(`/in/app.log.${number}.gz`, `/in/app.log.${number + 1}.gz`);
+    const batches = await batchesOf(filesSource(lines, { fileSystem }), positions);
+    expect(batches.flatMap(({ records }) => records)).toEqual([]);
+    positions = positionsOf(batches, positions);
+  }
+});

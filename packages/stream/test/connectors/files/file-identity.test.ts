@@ -33,7 +33,7 @@ describe.each([
   const monday = [...rows("same", 200), ...rows("monday", 20)];
   const tuesday = [...rows("same", 200), ...rows("tuesday", 90)];
 
-  it("a new file does not continue a removed one, and fails the source if it has its name", async () => {
+  it("a new file does not continue a removed one, even under its name", async () => {
     const replacedBy = async (name: string) => {
       const disk = await diskWith({ a: pack(text(monday)) });
       const run = runs(disk);
@@ -43,7 +43,7 @@ describe.each([
       return run();
     };
     expect(await replacedBy("b")).toEqual(tuesday);
-    await expect(replacedBy("a")).rejects.toMatchObject({ code: "position-lost" });
+    expect(await replacedBy("a")).toEqual(tuesday);
   });
 
   it("renamed files keep their own positions", async () => {
@@ -81,7 +81,7 @@ describe("rotated logs that matches does not select", () => {
     const source = filesSource(onlyLog, { fileSystem: disk });
     const positions = positionsOf(await batchesOf(source));
     await disk.rename("/in/app.log", "/in/done");
-    expect((await batchesOf(source, positions)).map(({ split }) => split)).toEqual(["app.log"]);
+    expect((await batchesOf(source, positions)).at(-1)).toMatchObject({ isRemoved: true });
   });
 
   it("a long log resumes after it was compressed", async () => {

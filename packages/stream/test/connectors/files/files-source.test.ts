@@ -6,6 +6,7 @@ import { FileSystemError } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { ARCHIVES_SPLIT } from "../../../src/connectors/files/log-archives.ts";
 import { csvRows, filesSink, filesSource, jsonLines, textLines } from "../../../src/files.ts";
 import {
   type Batch,
@@ -33,6 +34,7 @@ describe("filesSource", () => {
     const batches = await batchesOf(source);
     const seen = batches.map(({ split, records, isLast }) => [split, records, isLast ?? false]);
     expect(seen).toEqual([
+      [ARCHIVES_SPLIT, [], true],
       ["a", [], false],
       ["b", [], false],
       ["a", ["1", "2"], false],
@@ -64,7 +66,7 @@ describe("filesSource", () => {
         const batches = await batchesOf(filesSource(options, { fileSystem: disk }));
         expect(batches.flatMap(({ records }) => records)).toEqual(expected);
         let before = 0;
-        for (const { records, position } of batches) {
+        for (const { records, position } of batches.filter(({ split }) => split === "a")) {
           before += records.length;
           const after = await recordsOf(disk, options, new Map([["a", position]]));
           expect(after).toEqual(expected.slice(before));
@@ -81,7 +83,7 @@ describe("filesSource", () => {
     const source = filesSource({ ...lines, follow: true }, { fileSystem: disk, clock });
     const iterator = await opened(source, new Map(), stop.signal);
     const next = async (): Promise<readonly string[]> => (await iterator.next()).value.records;
-    expect([await next(), await next()]).toEqual([[], ["1"]]);
+    expect([await next(), await next(), await next()]).toEqual([[], [], ["1"]]);
     const waiting = next();
     await append(disk, "a", "f\n");
     await append(disk, "b", "new\n");
@@ -99,16 +101,13 @@ describe("filesSource", () => {
     expect((await consumed(iterator, done)).done).toBe(true);
   });
 
-  it("fails with the name of a file that was truncated", async () => {
+  it("reads a finished file from its start once it no longer starts with what was read", async () => {
     const disk = await diskWith({ a: "one\ntwo\n" });
     const positions = new Map([
       ["a", (await batchesOf(filesSource(lines, { fileSystem: disk }))).at(-1)?.position],
     ]);
     disk.file("/in/a").truncate(4);
-    await expect(recordsOf(disk, lines, positions)).rejects.toMatchObject({
-      code: "position-lost",
-      message: expect.stringContaining("/in/a"),
-    });
+    expect(await recordsOf(disk, lines, positions)).toEqual(["one"]);
   });
 
   it.each([
@@ -168,27 +167,24 @@ describe("filesSource", () => {
     expect(read).toEqual(["one", "two, before", "three, of a new file", "four"]);
   });
 
-  it('reads an unterminated last line, and fails if it grows, unless lastLine is "read"', async () => {
+  it("reads an unterminated last line, and reports it and reads it whole if it grows", async () => {
     const disk = await diskWith({ a: "login ann\nlogin bo" });
     const batches = await batchesOf(filesSource(lines, { fileSystem: disk }));
     expect(batches.flatMap(({ records }) => records)).toEqual(["login ann", "login bo"]);
     const positions = new Map([["a", batches.at(-1)?.position]]);
     expect(await recordsOf(disk, lines, positions)).toEqual([]);
     await append(disk, "a", "b\nlogin cy\n");
-    await expect(recordsOf(disk, lines, positions)).rejects.toMatchObject({
-      code: "position-lost",
-    });
-    expect(await recordsOf(disk, { ...lines, lastLine: "read" }, positions)).toEqual([
-      "login bob",
-      "login cy",
-    ]);
+    using warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    for (const options of [lines, { ...lines, lastLine: "read" as const }])
+      expect(await recordsOf(disk, options, positions)).toEqual(["login bob", "login cy"]);
+    expect(warnings).toHaveBeenCalledOnce();
   });
 
   it.each([
     ["UTF-8", (text: string) => Buffer.from(text)],
     ["UTF-16", (text: string) => Buffer.from(text, "utf16le")],
     ["gzip", (text: string) => gzipSync(text)],
-  ])("accepts only a line end after a last line that was read, in %s", async (_, encode) => {
+  ])("continues after the line end of a last line that was read, in %s", async (_, encode) => {
     const read = async (...pieces: string[]): Promise<string[]> => {
       const disk = await diskWith({});
       const batches: Batch<string>[] = [];
@@ -202,7 +198,7 @@ describe("filesSource", () => {
     expect(await read("\ufeffa\nb", "\nc\n")).toEqual(["a", "b", "c"]);
     expect(await read("\ufeffa\r\nb", "\r", "\n", "c")).toEqual(["a", "b", "c"]);
     expect(await read("\ufeffa\rb", "\rc\r")).toEqual(["a", "b", "c"]);
-    await expect(read("\ufeffa\nb", "c\n")).rejects.toMatchObject({ code: "position-lost" });
+    expect(await read("\ufeffa\nb", "c\n")).toEqual(["a", "b", "bc"]);
   });
 
   it("continues after a last line that got its line end before the log was compressed", async () => {
@@ -253,7 +249,7 @@ describe("filesSource", () => {
     };
     await until(({ isIdle }) => isIdle === true);
     const settled = batches
-      .filter(({ isLast }) => isLast)
+      .filter(({ split, isLast }) => isLast && split !== ARCHIVES_SPLIT)
       .map(({ split, isIdle }) => [split, isIdle]);
     expect(settled).toEqual([
       ["monday", false],
@@ -381,7 +377,7 @@ describe("filesSource", () => {
     const batches = await batchesOf(filesSource(options, { fileSystem: disk }));
     expect(batches.flatMap(({ records }) => records)).toEqual(rows);
     let before = 0;
-    for (const { records, position } of batches) {
+    for (const { records, position } of batches.filter(({ split }) => split === "a")) {
       before += records.length;
       const after = await recordsOf(disk, options, new Map([["a", position]]));
       expect(after).toEqual(rows.slice(before));
@@ -486,11 +482,12 @@ describe("filesSource selects files:", () => {
     ]);
   });
 
-  it("reads each subdirectory once, and by default only partitions", async () => {
+  it("reads each subdirectory once, and by default only partitions, or dates if all files are in them", async () => {
     const directory = await directoryWith({
       "day=1/part-00000": "a\n",
       "day=2/hour=3/part-00000": "b\n",
       "other/part-00000": "c\n",
+      "2026/05/01/app.log": "d\n",
       "_temporary/part-00000": "no\n",
     });
     await symlink(directory, join(directory, "day=2", "cycle"));
@@ -498,9 +495,27 @@ describe("filesSource selects files:", () => {
       "a",
       "b",
       "c",
+      "d",
     ]);
     expect(await sorted(filesSource({ ...lines, directory }))).toEqual(["a", "b"]);
+    const dated = await directoryWith({ "2026/05/01/app.log": "d\n", "other/a": "no\n" });
+    expect(await sorted(filesSource({ ...lines, directory: dated }))).toEqual(["d"]);
     expect(await sorted(filesSource({ ...lines, directory, recursive: false }))).toEqual([]);
+  });
+
+  it("names the subdirectories and old rotations that it skips, which can be selected later", async () => {
+    const warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => warnings.mockRestore());
+    const directory = await directoryWith({ "a.log": "a\n", "a.log.1": "b\n", "db/c.log": "c\n" });
+    const matches = (name: string): boolean => name.endsWith(".log");
+    const first = await batchesOf(filesSource({ ...lines, directory, matches }));
+    expect(warnings.mock.calls.map(([message]) => message)).toEqual([
+      expect.stringMatching(/a\.log\.1.*matches/),
+      expect.stringMatching(/db.*recursive/),
+    ]);
+    const all = filesSource({ ...lines, directory, recursive: true });
+    const second = await batchesOf(all, positionsOf(first));
+    expect(second.flatMap(({ records }) => records)).toEqual(["b", "c"]);
   });
 
   it("fails without a restart if the directory is missing", async () => {

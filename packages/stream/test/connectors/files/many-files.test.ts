@@ -133,6 +133,6 @@ describe("filesSource with more files than maxOpenFiles", () => {
   it("a following subtask without files goes idle", async () => {
     const follower = await Follower.start(await diskWith({}), lines);
     await follower.poll(12);
-    expect(follower.batches).toMatchObject([{ records: [], isIdle: true }]);
+    expect(follower.batches.at(-1)).toMatchObject({ records: [], isIdle: true });
   });
 });

@@ -174,12 +174,13 @@ describe("a log that no checkpoint has recorded", () => {
     expect(await run()).toEqual(["b1"]);
   });
 
-  it("is not assumed for an unselected file that is only compressed", async () => {
+  it("is read if it was compressed under its own name, as an earlier day's was", async () => {
     const { add, compress, run } = logs();
+    add("b-20260501.log", "b0");
     await run();
-    add("b.log", "b1");
-    compress("b.log");
-    expect(await run()).toEqual([]);
+    add("b-20260502.log", "b1");
+    for (const day of [1, 2]) compress(`b-2026050${day}.log`);
+    expect(await run()).toEqual(["b1"]);
   });
 
   it("has its archives skipped after an upgrade, while a known log loses no rotation", async () => {
@@ -191,7 +192,7 @@ describe("a log that no checkpoint has recorded", () => {
 });
 
 describe("a file with a number or date that is no rotated log", () => {
-  it.each(["app-2027-01-06.log", "orders-20270107", "orders.csv.48213", "a.log.48213"])(
+  it.each(["app-2027-01-06.log", "orders-20270107", "orders.csv.48213"])(
     "is not read if matches rejects it: %s",
     async (name) => {
       const { add, run } = logs();

@@ -1,0 +1,313 @@
+import { posix } from "node:path";
+import { compareTexts, uncompressedName } from "@quorate/records/internal";
+import { FileSystemError } from "@quorate/runtime";
+import {
+  endsInLine,
+  type FilePosition,
+  Fingerprint,
+  fileSource,
+  isEmpty,
+  isSameFile,
+  type KnownFile,
+  matchesBody,
+  PositionIndex,
+  SUM_BYTES,
+  unlessCorrupt,
+} from "./file-identity.ts";
+import type { FileListing, ListedFile } from "./file-listing.ts";
+import type { Changes, SeenFile } from "./file-plan.ts";
+import { type InputDisk, type InputFile, withFile } from "./input-disk.ts";
+import type { LogArchives } from "./log-archives.ts";
+import { isLogName, shapeOf } from "./log-names.ts";
+
+/** A known file, with the `Entry.version` at which it needs no inspection. */
+export interface ScannedFile extends KnownFile {
+  readonly version: string | undefined;
+}
+
+/** The files and positions of one attempt of a scan, by name. */
+interface Inspection {
+  readonly seen: ReadonlyMap<string, SeenFile>;
+  readonly unchanged: ReadonlyMap<string, KnownFile>;
+  readonly loose: ReadonlyMap<string, KnownFile>;
+  /** The names of each log's rotated files, except for archives. */
+  readonly rotations: ReadonlyMap<string, readonly string[]>;
+}
+
+type Listing = ReadonlyMap<string, ListedFile>;
+
+/** Maximum number of attempts of a scan while files are being rotated. */
+const MAX_ATTEMPTS = 5;
+/** A rotated file that agrees with its log in this much text is its copy. Each poll checks that. */
+const COPY_BYTES = 2 ** 20;
+
+/** Gathers the facts that `planFiles` needs. It opens no file that is known and unchanged. */
+export class FileScan {
+  readonly #disk: InputDisk;
+  readonly #listing: FileListing;
+  readonly #archives: LogArchives;
+  /** The versions of the files that were inspected last, including those that got no split. */
+  #inspected = new Map<string, string>();
+  #isFirst = true;
+
+  constructor(disk: InputDisk, listing: FileListing, archives: LogArchives) {
+    this.#disk = disk;
+    this.#listing = listing;
+    this.#archives = archives;
+  }
+
+  async changes(known: readonly ScannedFile[]): Promise<Changes> {
+    let listed = await this.#listing.list(known, this.#isFirst ? [] : undefined);
+    this.#isFirst = false;
+    await this.#archives.listOnce(listed);
+    let displaced: readonly KnownFile[] | undefined;
+    let previous = listed;
+    /** The splits that an attempt has found. */
+    const found = new Set<string>();
+    for (let attempt = 1; ; attempt++) {
+      const hasSearched = displaced !== undefined;
+      const { changes, isTorn } = await this.#inspectAll(known, listed, hasSearched);
+      displaced = displacedIn(changes);
+      // A listing that was taken during a rotation may be missing a file's new name.
+      const next = isTorn || displaced ? await this.#listing.list(known, displaced) : listed;
+      if (next === listed || (!isTorn && hasSearched && haveSameFiles(listed, next))) {
+        this.#inspected = new Map(listed.values().map(({ name, entry }) => [name, entry.version]));
+        return changes;
+      }
+      for (const { split } of changes.unchanged.values()) found.add(split);
+      for (const split of changes.files.flatMap((file) => file.continues)) found.add(split);
+      if (attempt === MAX_ATTEMPTS) return withoutMoving(changes, found, [previous, next]);
+      [previous, listed] = [listed, next];
+    }
+  }
+
+  /** `isTorn` is set if a file was removed or replaced during the inspection. */
+  async #inspectAll(
+    known: readonly ScannedFile[],
+    listed: Listing,
+    isSearching: boolean,
+  ): Promise<{ readonly changes: Changes; readonly isTorn: boolean }> {
+    const unchanged = new Map<string, KnownFile>();
+    const loose: KnownFile[] = [];
+    for (const file of known) {
+      const isSame = file.version && file.version === listed.get(file.name)?.entry.version;
+      if (isSame && !unchanged.has(file.name)) unchanged.set(file.name, file);
+      else loose.push(file);
+    }
+    const looseByName = new Map(loose.map((file) => [file.name, file]));
+    const index = new PositionIndex(loose.filter((file) => !isEmpty(file)));
+    const seen = new Map<string, SeenFile>();
+    let isTorn = false;
+    for (const file of listed.values()) {
+      if (unchanged.has(file.name)) continue;
+      if (!isSearching && !looseByName.has(file.name) && this.#isDismissed(file)) continue;
+      const inspected = await this.#inspect(file, index, looseByName);
+      if (inspected) seen.set(file.name, inspected);
+      isTorn ||= inspected === undefined;
+    }
+    const rotations = new Map<string, string[]>();
+    for (const { name, logs } of listed.values())
+      if (unchanged.has(name) || seen.get(name)?.isArchive === false)
+        for (const log of logs) rotations.getOrInsert(log, []).push(name);
+    const inspection = { seen, unchanged, loose: looseByName, rotations };
+    const bySplit = new Map(loose.map((file) => [file.split, file]));
+    const files: SeenFile[] = [];
+    for (const file of seen.values()) {
+      const isInPlace = file.continues.some((split) => isOwn(file, bySplit.get(split)!));
+      const copies = isInPlace ? {} : await this.#originals(file, inspection);
+      isTorn ||= copies === undefined;
+      files.push({ ...file, ...(copies ?? { copyOf: file.logs }) });
+    }
+    const { forgottenAtMs } = this.#archives;
+    return { changes: { unchanged, loose, files, forgottenAtMs }, isTorn };
+  }
+
+  /** Whether a file without a split can be ignored as long as no log has been rotated. */
+  #isDismissed({ name, entry, isSelected }: ListedFile): boolean {
+    return (
+      this.#inspected.get(name) === entry.version || (!isSelected && this.#archives.isOld(entry))
+    );
+  }
+
+  /** Returns `undefined` if the file has vanished, and `null` if it is unrelated and unreadable. */
+  async #inspect(
+    listed: ListedFile,
+    index: PositionIndex<KnownFile>,
+    loose: ReadonlyMap<string, KnownFile>,
+  ): Promise<SeenFile | undefined | null> {
+    const { name, entry, isSelected, logs } = listed;
+    const inspect = async (file: InputFile): Promise<SeenFile> => {
+      const fingerprint = await Fingerprint.of(file);
+      const continues: string[] = [];
+      for (const { split, position } of index.startsOf(fingerprint)) {
+        if (!(await fingerprint.matches(file, position))) continue;
+        // Comparing all of a growing log would make each scan read it again.
+        const end = position.tail?.end ?? 0;
+        const isAppended = isSameFile(entry, position) !== false && fingerprint.size > end;
+        if (isAppended || (await matchesBody(file, position))) continues.push(split);
+      }
+      const isArchive = !isSelected && this.#archives.has(listed, fingerprint);
+      const endsWithin = new Map<string, FilePosition>();
+      for (const known of isArchive ? [] : logs.flatMap((log) => loose.get(log) ?? [])) {
+        const end = !isEmpty(known) && (await fingerprint.endOfShorterCopy(file, known.position));
+        if (end) endsWithin.set(known.split, end);
+      }
+      const { size, isCompressed, start } = fingerprint;
+      const facts = { size, isCompressed, start, isArchive, continues, endsWithin };
+      const mayBeTorn = !isArchive && logs.some((log) => loose.has(log));
+      const isOpen = mayBeTorn && (await unlessCorrupt(endsInLine(file))) === true;
+      return { ...listed, ...facts, endsInLine: isOpen, copyOf: [], backupOf: [] };
+    };
+    try {
+      return await withFile(this.#disk, this.#listing.path(name), inspect);
+    } catch (error) {
+      const isBesideLog = logs.some((log) => posix.dirname(log) === posix.dirname(name));
+      const isNeeded = isSelected || isBesideLog || loose.has(name);
+      if (isNeeded || !(error instanceof FileSystemError)) throw error;
+      return null;
+    }
+  }
+
+  /**
+   * Finds the files that `file` is a finished or unfinished copy of. Returns `undefined` if one of
+   * them has just been replaced.
+   */
+  async #originals(
+    file: SeenFile,
+    inspection: Inspection,
+  ): Promise<Pick<SeenFile, "copyOf" | "backupOf" | "extractedAt"> | undefined> {
+    const { seen, unchanged, loose, rotations } = inspection;
+    const copyOf: string[] = [];
+    const backupOf: string[] = [];
+    // An empty file is no copy yet: it may be a log that was rotated before its first line.
+    if (file.size === 0 || file.isArchive) return { copyOf, backupOf };
+    const originals = mayBeCopyOf(file, inspection);
+    const rotated = (file.isSelected ? [] : file.logs)
+      .flatMap((log) => rotations.get(log) ?? [])
+      .filter((name) => shapeOf(name) !== shapeOf(file.name));
+    for (const name of originals.union(new Set(rotated))) {
+      const other = seen.get(name);
+      const expected = other?.start ?? unchanged.get(name)?.position;
+      const { head } = file.start;
+      if (!expected || !(expected.head.startsWith(head) || head.startsWith(expected.head)))
+        continue;
+      const isNamesake = uncompressedName(name) === uncompressedName(file.name);
+      const order = await this.#withBoth(file.name, name, async (copy, original) => {
+        const maxBytes = isNamesake ? Infinity : COPY_BYTES;
+        const result = await compareTexts(fileSource(copy, 0), fileSource(original, 0), maxBytes);
+        return (await (await Fingerprint.of(original)).matches(original, expected)) && result;
+      });
+      if (!order) return undefined;
+      if (!originals.has(name)) {
+        if (order === "shorter" || order === "equal") backupOf.push(name);
+        continue;
+      }
+      if (order === "equal" && isNamesake && expected.isCompressed && expected.isEnd)
+        return { copyOf: [name], backupOf, extractedAt: expected };
+      // Of two equal files that are both new, the plain one is read.
+      const own = loose.get(name);
+      const isRead = !other || (own && other.continues.includes(own.split) && isOwn(other, own));
+      const isPreferred = isRead || file.logs.includes(name) || name.length < file.name.length;
+      const isUnfinished = order === "unreadable" && file.isCompressed && !other?.isCompressed;
+      if (order === "shorter" || isUnfinished || (order === "equal" && isPreferred))
+        copyOf.push(name);
+    }
+    return { copyOf, backupOf };
+  }
+
+  #withBoth<R>(
+    first: string,
+    second: string,
+    use: (first: InputFile, second: InputFile) => Promise<R>,
+  ): Promise<R | undefined> {
+    return withFile(this.#disk, this.#listing.path(first), (one) =>
+      withFile(this.#disk, this.#listing.path(second), (other) => use(one, other)),
+    );
+  }
+}
+
+/**
+ * Returns the names of a file's possible originals: its namesake in another compression, and its
+ * log before the truncation. Any two other files with equal content are two files.
+ */
+function mayBeCopyOf(file: SeenFile, inspection: Inspection): ReadonlySet<string> {
+  const { seen, unchanged, loose } = inspection;
+  const { name, entry, isSelected, logs } = file;
+  const plain = uncompressedName(name);
+  const names = new Set(plain === name ? [`${plain}.gz`, `${plain}.zst`] : [plain]);
+  for (const log of logs) {
+    // A file that was finished before the log was created is an earlier file of the log.
+    const { createdAtMs = -Infinity } = seen.get(log)?.entry ?? unchanged.get(log)?.position ?? {};
+    const isEarlier = (entry.modifiedAtMs ?? Infinity) < createdAtMs;
+    // A selected file such as `app-2.log` is another log. Rotators add a date, or `.2`.
+    const isRotation = (unchanged.has(log) || loose.has(log)) && /0000|\.0/.test(shapeOf(name));
+    if (!isEarlier && (!isSelected || isRotation)) names.add(log);
+  }
+  return names;
+}
+
+/** Whether a file that starts with a position is the one that was read, and not a later one. */
+function isOwn({ name, entry }: SeenFile, known: KnownFile): boolean {
+  return isSameFile(entry, known.position) ?? name === known.name;
+}
+
+/**
+ * Returns the splits whose files may have moved, or `undefined` if no log can have been rotated. A
+ * new log counts, because it may have been rotated before it was first seen. So does one whose
+ * position may be only a header, which it has again after a truncation.
+ */
+function displacedIn({ loose, files }: Changes): readonly KnownFile[] | undefined {
+  const byName = new Map(files.map((file) => [file.name, file]));
+  const displaced = loose.filter(({ name, split, position }) => {
+    const file = byName.get(name);
+    if (position.missingSinceMs !== undefined) return false;
+    return !file?.continues.includes(split) || file.entry.id !== position.id;
+  });
+  const short = new Set(
+    loose.filter(({ position }) => position.at < SUM_BYTES).map(({ split }) => split),
+  );
+  const logs = new Set(files.flatMap((file) => file.logs));
+  const hasNewLog = files.some(
+    ({ name, isSelected, continues }) =>
+      isSelected &&
+      (isLogName(name) || logs.has(name)) &&
+      continues.every((split) => short.has(split)),
+  );
+  return displaced.length > 0 || hasNewLog ? displaced : undefined;
+}
+
+/** In a directory that never rests, leaves the files that are being moved to the next scan. */
+function withoutMoving(
+  changes: Changes,
+  found: ReadonlySet<string>,
+  listings: readonly Listing[],
+): Changes {
+  const isStill = (file: ListedFile): boolean => listings.every((each) => isIn(each, file));
+  const restless = [...listings.flatMap((each) => [...each.values()]), ...changes.files].filter(
+    (file) => !isStill(file),
+  );
+  const ids = new Set<string | undefined>(restless.map(({ entry }) => entry.id));
+  // The old position of a log is the evidence of its rotation, so all of its files wait.
+  const logs = new Set(restless.flatMap((file) => file.logs));
+  const waiting = changes.loose.filter(
+    ({ name, position }) => ids.has(position.id) || logs.has(position.rotatedFrom ?? name),
+  );
+  const hidden = new Set(waiting.map(({ split }) => split));
+  const files = changes.files.filter(
+    (file) =>
+      isStill(file) &&
+      file.endsWithin.size === 0 &&
+      file.copyOf.length === 0 &&
+      ![file.name, ...file.logs].some((log) => logs.has(log)) &&
+      !file.continues.some((split) => hidden.has(split)),
+  );
+  return { ...changes, files, moving: hidden.union(found) };
+}
+
+function haveSameFiles(before: Listing, after: Listing): boolean {
+  return before.size === after.size && after.values().every((file) => isIn(before, file));
+}
+
+function isIn(listing: Listing, { name, entry }: ListedFile): boolean {
+  return listing.get(name)?.entry.id === entry.id;
+}

@@ -1,0 +1,185 @@
+import { gzipSync } from "node:zlib";
+import { integerBetween, seededRandom } from "@quorate/runtime";
+import { expect, it, onTestFinished, vi } from "vitest";
+import type { SimulatedDisk } from "./simulated-disk.ts";
+import { Runs, SELECTIONS, simulateDrops, simulateLogs } from "./simulated-runs.ts";
+
+/** A failure names its seed. Repeat it with `QUORATE_SEED=N QUORATE_RUNS=1`. */
+const FIRST_SEED = Number(process.env["QUORATE_SEED"] ?? 1);
+const RUNS = Number(process.env["QUORATE_RUNS"] ?? 20);
+
+it.each([
+  ["however logs are rotated", simulateLogs],
+  ["however alike the exports of a drop folder are", simulateDrops],
+])(
+  "each line is committed once, %s and wherever runs end",
+  async (_title, scenario) => {
+    const warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => warnings.mockRestore());
+    const failures: string[] = [];
+    for (const seed of Array.from({ length: RUNS }, (_, at) => FIRST_SEED + at)) {
+      await scenario(seed).catch(({ message }) => failures.push(`seed ${seed}: ${message}`));
+    }
+    expect(failures.join("\n")).toBe("");
+  },
+  600_000,
+);
+
+it("a new file is opened once, and an unchanged one is not opened", async () => {
+  const runs = new Runs({});
+  for (const name of ["a", "b", "c"]) runs.disk.write(name, `${name}\n`);
+  await runs.run({});
+  await runs.run({});
+  expect(runs.disk.opens).toBe(3);
+});
+
+it("files that were modified in the future wait for their last lines together", async () => {
+  const runs = new Runs({});
+  const { disk } = runs;
+  disk.pass(3_600_000);
+  for (const name of ["a", "b", "c"]) disk.write(name, name);
+  disk.pass(-3_600_000);
+  const startMs = disk.clock.now();
+  await runs.run({});
+  expect(runs.committed).toEqual(["a", "b", "c"]);
+  expect(disk.clock.now() - startMs).toBe(3_000);
+});
+
+/** Returns lines that compress badly, so that half of an archive has half of them. */
+function noise(count: number): string {
+  const random = seededRandom(count);
+  return Array.from({ length: count }, () => `${integerBetween(random, 0, 2 ** 30)}\n`).join("");
+}
+
+it("a large archive that is half written fails no run", async () => {
+  const runs = new Runs(SELECTIONS.extension);
+  const text = noise(20_000);
+  runs.disk.write("app.log", text);
+  await runs.run({});
+  runs.disk.rename("app.log", "app.log.1");
+  runs.disk.write("app.log.1.gz", gzipSync(text).subarray(0, 50_000));
+  await runs.run({});
+  expect(runs.committed).toHaveLength(20_000);
+});
+
+it("of two namesakes with a long common start, the longer one is read", async () => {
+  const runs = new Runs({ readBytes: 2 ** 18 });
+  const text = `${"x".repeat(999)}\n`.repeat(1_100);
+  runs.disk.write("a.txt", text);
+  runs.disk.write("a.txt.gz", gzipSync(`${text}last\n`));
+  await runs.run({});
+  expect(runs.committed).toHaveLength(1_101);
+});
+
+it.each([
+  ["orders.csv", "orders-2026-05-02.csv"],
+  ["orders.csv", "orders.2.csv"],
+  ["job-2026-05-01.log.gz", "job-2026-05-02.log"],
+])("after %s, an equal export named %s is read", async (first, second) => {
+  const runs = new Runs({});
+  runs.disk.write(first, first.endsWith(".gz") ? gzipSync("a\n") : "a\n");
+  await runs.run({});
+  runs.disk.write(second, "a\n");
+  await runs.run({});
+  expect(runs.committed).toEqual(["a", "a"]);
+});
+
+it("equal logs that were finished before the first run are each read", async () => {
+  const runs = new Runs({});
+  for (const name of ["app.log", "app.1.log", "app.2.log"]) runs.disk.write(name, "a\n");
+  runs.disk.pass(3_600_000);
+  await runs.run({});
+  expect(runs.committed).toEqual(["a", "a", "a"]);
+});
+
+it.each<[string, string, (disk: SimulatedDisk) => void]>([
+  ["has a successor", "job-2026-05-01.log", (disk) => disk.write("job-2026-05-02.log", "")],
+  ["is renamed to another log", "job.log", (disk) => disk.rename("job.log", "finished.log")],
+])("the last line of a log is read once it %s", async (_, name, finish) => {
+  const runs = new Runs({});
+  runs.disk.write(name, "a\nb");
+  await runs.run({});
+  expect(runs.committed).toEqual(["a"]);
+  finish(runs.disk);
+  await runs.run({});
+  expect(runs.committed).toEqual(["a", "b"]);
+});
+
+it.each(["a\nb", "b"])("the unread last line of a deleted log %j is reported", async (text) => {
+  using warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  const runs = new Runs({});
+  runs.disk.write("job.log", text);
+  await runs.run({});
+  runs.disk.remove("job.log");
+  await runs.run({});
+  expect(String(warnings.mock.lastCall?.[0])).toContain("job.log is gone before its last line");
+});
+
+it("the last line of a log is read once the log has not changed for a day", async () => {
+  const runs = new Runs({});
+  runs.disk.write("job.log", "a\nb");
+  for (const expected of [["a"], ["a", "b"]]) {
+    runs.disk.pass(13 * 3_600_000);
+    await runs.run({});
+    expect(runs.committed).toEqual(expected);
+  }
+});
+
+it("half a line of a file that was seen to grow is no record, whatever its name", async () => {
+  const runs = new Runs({});
+  runs.disk.write("events", "");
+  for (const block of ["a\n", "b=12", "00\n"]) {
+    runs.disk.append("events", block);
+    runs.disk.pass(60_000);
+    await runs.run({});
+  }
+  expect(runs.committed).toEqual(["a", "b=1200"]);
+});
+
+it("an upload of a compressed file is read by the run that finds it complete", async () => {
+  using warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  const runs = new Runs({});
+  const text = noise(3_000);
+  const bytes = gzipSync(text);
+  for (const length of [0, 20, 9_000, bytes.length]) {
+    runs.disk.write("a.gz", bytes.subarray(0, length));
+    await runs.run({});
+  }
+  expect(`${runs.committed.join("\n")}\n`).toBe(text);
+  expect(String(warnings.mock.lastCall?.[0])).toContain("a.gz is left for the next run");
+});
+
+it("a rotation into a format that cannot be decompressed is reported", async () => {
+  using warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  const runs = new Runs(SELECTIONS.names);
+  runs.disk.write("app.log", "a\n");
+  await runs.run({});
+  runs.disk.remove("app.log");
+  runs.disk.write("app.log.1.xz", Buffer.from("fd377a585a00", "hex"));
+  await runs.run({});
+  expect(String(warnings.mock.lastCall?.[0])).toContain("may have unread lines in app.log.1.xz");
+});
+
+it("a rotation brings in no file of another log, and no backup", async () => {
+  const runs = new Runs(SELECTIONS.names);
+  const { disk } = runs;
+  disk.write("app.log", "a\n");
+  await runs.run({});
+  for (const name of ["error.log.1", "app2.log", "app-2.log", "backup/app.log.7"])
+    disk.write(name, "other\n");
+  disk.write("app.log.20260501", "a\n");
+  disk.rename("app.log", "app.log.1");
+  disk.write("app.log", "b\n");
+  await runs.run({});
+  expect(runs.committed).toEqual(["a", "b"]);
+});
+
+it("a log that is moved into a subdirectory while it is empty is followed", async () => {
+  const runs = new Runs({});
+  runs.disk.write("app.log", "");
+  await runs.run({});
+  runs.disk.rename("app.log", "archive/app.log");
+  runs.disk.append("archive/app.log", "late\n");
+  await runs.run({});
+  expect(runs.committed).toEqual(["late"]);
+});
