@@ -31,17 +31,26 @@ describe("a store that is added to an application", { timeout: 600_000 }, () => 
     expect([await inn.get("rooms/1"), await inn.get("guests/ada")]).toEqual(["1", "ada"]);
   });
 
-  it("is refused while another store is omitted, on one machine and on several", async () => {
+  it("is refused while a store with keys is omitted, on one machine and on several", async () => {
     const inn = await Inn.create();
     const refusal = "adds suites and omits rooms";
     await inn.up("local", "--nodes", "1");
+    expect(await inn.put("rooms/1")).toBe(200);
+    for (const stores of ["rooms,unused", "rooms,guests"]) {
+      await inn.stop("up");
+      inn.stores = stores;
+      await inn.up("local");
+    }
+    expect(await inn.put("guests/ada")).toBe(200);
     await inn.stop("up");
-    inn.stores = "suites";
+    inn.stores = "suites,guests";
     expect(await inn.run("up", ...inn.gateway)).toContain(refusal);
 
     inn.stores = "rooms";
     await inn.listNodes(1);
-    await inn.start("n1", "g1");
+    await inn.start("n1", "g1", "d1");
+    await expect.poll(() => inn.put("rooms/1"), SOON).toBe(200);
+    await inn.stop("d1");
     inn.stores = "suites";
     expect(await inn.run("desk", "--id", "d1", ...inn.gateway)).toContain(refusal);
     await inn.untilReplicated(["rooms"], ["n1"]);

@@ -2,6 +2,7 @@ import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { renameError } from "../src/app/store-checks.ts";
 import { ClusterPlan } from "../src/app/cluster-plan.ts";
 // Loaded up front, so that the first call of `start` does not spend its timeout on imports.
 // oxlint-disable-next-line import/no-unassigned-import
@@ -92,15 +93,21 @@ describe("a declaration", () => {
     );
   });
 
-  it("refuses a renamed store, but not an addition, a rollback or a rename that is done", () => {
+  it("refuses a renamed store, but not an addition, a rollback, an unused store or a rename that is done", async () => {
     const settings = new ClusterPlan(HOTEL).createSettings({});
-    const error = (stores: string[], added: string[] = []) =>
-      new ClusterPlan({ ...HOTEL, stores }).renameError(settings, added)?.message;
-    expect(error(["suites"])).toContain("adds suites and omits rooms");
-    expect(error(["rooms", "visitors"], ["guests"])).toContain("adds visitors and omits guests");
-    expect(error(["rooms", "suites"], [ADDED_QUEUE])).toBeUndefined();
-    expect(error(["rooms"], ["guests"])).toBeUndefined();
-    expect(error(["suites"], ["suites"])).toBeUndefined();
+    const clientOf = (store) => ({ range: async () => ({ kvs: store === "unused" ? [] : [{}] }) });
+    const error = async (stores: string[], added: string[] = []) => {
+      const exchange = new ClusterPlan({ ...HOTEL, stores }).exchangedStores(settings, added);
+      return exchange && (await renameError(exchange, clientOf))?.message;
+    };
+    expect(await error(["suites"])).toContain("adds suites and omits rooms");
+    expect(await error(["rooms", "visitors"], ["unused", "guests"])).toContain(
+      "adds visitors and omits guests,",
+    );
+    expect(await error(["rooms", "visitors"], ["unused"])).toBeUndefined();
+    expect(await error(["rooms", "suites"], [ADDED_QUEUE])).toBeUndefined();
+    expect(await error(["rooms"], ["guests"])).toBeUndefined();
+    expect(await error(["suites"], ["suites"])).toBeUndefined();
   });
 
   it("adds new stores to an existing cluster, which retains those that are no longer declared", async () => {

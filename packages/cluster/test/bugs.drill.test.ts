@@ -323,6 +323,6 @@ it("an operator reads and writes keys, and recovers a full store", DRILL, async 
   await shop.stop();
   env.QUOTA = String(2 ** 30);
   await shop.up();
-  expect(shop.log()).toContain("the quota stays at 1048576 bytes");
+  expect(shop.log()).toContain("the quota of items is 1048576 bytes");
   expect(await store("get", "items", "3")).toContain("the key does not exist");
 });

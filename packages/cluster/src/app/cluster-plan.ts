@@ -35,6 +35,7 @@ import {
   type StoredNames,
   withoutParts,
 } from "./stored-parts.ts";
+import type { Exchange } from "./store-checks.ts";
 
 export const MAX_REQUEST_TIMEOUT_MS = 3_600_000;
 type Instances = Required<Omit<InstanceOptions, "maxBlockedMs" | "stopTimeoutMs">> & {
@@ -70,7 +71,6 @@ export const NAME: Rule = {
 };
 
 const MIN_QUOTA_BYTES = 2 ** 20;
-const DEFAULT_QUOTA_BYTES = 2 ** 31;
 const QUOTA_KEY = "quota_bytes";
 const QUOTA_SETTING: Setting = {
   type: "integer",
@@ -249,19 +249,6 @@ export class ClusterPlan {
     return missingRecord(directory, this.#declaredParts(directory.settings), warn);
   }
 
-  /** Returns a warning if the requested quota is not the one that the cluster was created with. */
-  describeQuotaChange(
-    settings: object,
-    wanted: number | undefined = this.declaration.quotaBytes,
-  ): string | undefined {
-    const { $quotaBytes: stored = DEFAULT_QUOTA_BYTES } = settings as StoredQuota;
-    if (wanted === undefined || wanted === stored) return undefined;
-    return (
-      `the quota stays at ${stored} bytes instead of ${wanted}, because it is fixed when a ` +
-      "cluster is created; to change it, restore a backup into a new cluster"
-    );
-  }
-
   /** Separates the quota from the application's settings in a cluster file. */
   splitQuota(inFile: Readonly<Record<string, unknown>>): {
     readonly requested: Readonly<Record<string, unknown>>;
@@ -338,21 +325,16 @@ export class ClusterPlan {
   }
 
   /**
-   * Returns an error if the program would add a store while it omits one of the cluster's. That is
-   * what a rename looks like, and the store with the new name would be empty.
+   * Returns the difference if the program would add a store while it omits one of the cluster's.
    *
    * @param added the parts that were added to the cluster since it was created
    */
-  renameError(settings: object, added: readonly string[]): ClusterError | undefined {
+  exchangedStores(settings: object, added: readonly string[]): Exchange | undefined {
     const existing = [...this.clusterStores(settings).shards, ...addedParts(added).shards];
     const { shards } = this.stores(settings);
-    const gained = shards.filter((name) => !existing.includes(name)).join(", ");
-    const lost = existing.filter((name) => !shards.includes(name)).join(", ");
-    if (gained === "" || lost === "") return undefined;
-    return invalid(
-      `the program adds ${gained} and omits ${lost}, but a store cannot be renamed: the new one ` +
-        `would be empty. To add it anyway, also list ${lost} in stores, for at least one start`,
-    );
+    const gained = shards.filter((name) => !existing.includes(name));
+    const omitted = existing.filter((name) => !shards.includes(name));
+    return gained.length > 0 && omitted.length > 0 ? { gained, omitted } : undefined;
   }
 
   /** Returns a warning if the cluster has stores that the program does not declare. */

@@ -57,8 +57,8 @@ export interface ClusterDeclaration<
    */
   readonly alerts?: HealthLimits;
   /**
-   * Maximum size of each store, including its history. At least 1 MiB. It is fixed when the cluster
-   * is created, and `quota_bytes` in `cluster.toml` overrides it.
+   * Maximum size of each store, including its history. At least 1 MiB. `quota_bytes` in `cluster.toml`
+   * overrides it. It applies to a new cluster; later, call a store's `configure`.
    *
    * @default 2_147_483_648
    */

@@ -15,7 +15,8 @@ import {
   openClusterDirectory,
   requireOptions,
 } from "../nodes/cluster-directory.ts";
-import { ClusterNodes } from "../nodes/cluster-nodes.ts";
+import { ClusterNodes, type ClusterNodesOptions } from "../nodes/cluster-nodes.ts";
+import { describeOtherQuotas, type Exchange, renameError } from "./store-checks.ts";
 import { requireNoRestore } from "../nodes/backup/restore-marker.ts";
 import { knownToken } from "../nodes/machines/access.ts";
 import { lockDirectory } from "../supervisor/directory-lock.ts";
@@ -234,21 +235,22 @@ async function startProcesses(
   const warn = (message: string): void => stderrPrinter().print("supervisor", message);
   const unrecorded = plan.unrecordedParts(directory, warn);
   const settings = { ...directory.settings, ...unrecorded };
-  const renamed = plan.renameError(settings, Object.keys(directory.addedStores ?? {}));
-  if (renamed) throw renamed;
   const application = plan.declaration.name;
-  const nodes = await ClusterNodes.open(directory, {
+  const options: ClusterNodesOptions = {
     ...plan.clusterStores(settings),
     nodeId: "gateway",
     program: plan.program,
     keys,
     args: (start) => ["node", JSON.stringify({ ...start, application, settings })],
-  });
+  };
+  const exchange = plan.exchangedStores(settings, Object.keys(directory.addedStores ?? {}));
+  const checked = exchange
+    ? await requireNoRename(directory, options, exchange, signal)
+    : directory;
+  const nodes = await ClusterNodes.open(checked, options);
   cleanup.add(() => nodes.stop());
   const undeclared = plan.describeUndeclared(settings, nodes.stores.keys());
-  for (const warning of [undeclared, plan.describeQuotaChange(settings)]) {
-    if (warning) warn(warning);
-  }
+  if (undeclared) warn(undeclared);
   const instances = createInstances(plan, nodes, ids, (id) => {
     const inspectPort = id === inspected?.id ? inspected.port : undefined;
     return watch || inspected ? { isWatched: watch, inspectPort } : undefined;
@@ -313,6 +315,8 @@ async function startProcesses(
   const canServe = Promise.race([started, othersStarted.then(() => started)]);
   await waitForStart(canServe, [...nodes.processes.processes, ...services], signal);
   await requireNoRestore(nodes.coordination);
+  for (const line of await describeOtherQuotas(nodes.stores, plan.declaration.quotaBytes))
+    warn(line);
   await gateway.start();
   // The unrecorded parts are stored only now, because only a successful start shows that the
   // cluster has them.
@@ -339,6 +343,24 @@ async function startProcesses(
     ...(queue ? await openQueue(nodes.known, cleanup) : {}),
     [Symbol.asyncDispose]: stop,
   };
+}
+
+/** Runs the nodes without the new stores, to read the omitted ones. Returns the updated directory. */
+async function requireNoRename(
+  directory: ClusterDirectory,
+  options: ClusterNodesOptions,
+  exchange: Exchange,
+  signal: AbortSignal | undefined,
+): Promise<ClusterDirectory> {
+  const nodes = await ClusterNodes.open(directory, { ...options, laterShards: [] });
+  try {
+    await waitForStart(nodes.start(), nodes.processes.processes, signal);
+    const error = await renameError(exchange, (store) => nodes.stores.get(store)!);
+    if (error) throw error;
+  } finally {
+    await nodes.stop();
+  }
+  return nodes.processes.directory;
 }
 
 /** A start has no deadline, because replaying a large log takes long. A slow one is reported. */

@@ -12,6 +12,7 @@ import {
   type OwnProcess,
   runOwn,
 } from "../nodes/machines/own-process.ts";
+import { describeOtherQuotas, renameError } from "./store-checks.ts";
 import { startPart } from "../nodes/parts.ts";
 import type { SupervisedProgram, Supervisor } from "../supervisor/supervised-program.ts";
 import { startNodeWatchdog, startWatchdog } from "../supervisor/watchdog.ts";
@@ -46,8 +47,9 @@ export async function runOnMachine(
 
 /** The first process that declares a store adds it, so the order of a rollout does not matter. */
 function laterShardsOf(plan: ClusterPlan, fail: Supervisor["fail"]): LaterShards<object> {
-  return (settings, added) => {
-    const renamed = plan.renameError(settings, added);
+  return async (settings, added, clientOf) => {
+    const exchange = plan.exchangedStores(settings, added);
+    const renamed = exchange && (await renameError(exchange, clientOf));
     return renamed ? fail(renamed) : plan.clusterStores(settings).laterShards;
   };
 }
@@ -85,12 +87,12 @@ async function startGateway(
   const { tokens, routeRoles, alerts, rateLimit } = file;
   const joined = await joinNodes(own, laterShardsOf(plan, fail));
   const settings = joined.founding.settings as object;
-  const quotaChange = plan.describeQuotaChange(settings, plan.splitQuota(file.settings).quotaBytes);
-  if (quotaChange) log.warn(quotaChange);
   const nodes = new RemoteCluster(own, joined, plan.clusterStores(settings));
-  void joined.members.firstRead.then(() => {
+  void joined.members.firstRead.then(async () => {
     const warning = plan.describeUndeclared(settings, nodes.stores.keys());
     if (warning) log.warn(warning);
+    const { quotaBytes = plan.declaration.quotaBytes } = plan.splitQuota(file.settings);
+    for (const line of await describeOtherQuotas(nodes.stores, quotaBytes)) log.warn(line);
   });
   const instances: Record<string, { readonly id: string }[]> = {};
   const processes: Record<string, ReturnType<RemoteCluster["helpers"]>> = {};

@@ -58,7 +58,7 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
   /** The nodes' addresses and the transport to them. */
   readonly known: KnownNodes;
   /** A client of each shard's store, by its name. */
-  readonly stores: ReadonlyMap<string, KvClient>;
+  readonly stores: ReadonlyMap<string, ExtendedKvClient>;
   /**
    * A client of the coordination store, for registrations and locks. Shard load does not delay it.
    */

@@ -48,7 +48,7 @@ export async function joinThrough(
   const founders = Object.keys(founding.births);
   const members = new MemberList(coordination, founders, file.places.nodes, { clock, transport });
   members.onChange(() => nodes.update(members.addresses));
-  members.start((added) => laterShards?.(founding.settings as never, added));
+  members.start(founding.settings as never, laterShards);
   return {
     nodes,
     founding,

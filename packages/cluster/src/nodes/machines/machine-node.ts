@@ -142,7 +142,7 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
       nodes.update(members.addresses);
       if (formerIds.includes(id)) this.#options.leave();
     });
-    members.start((added) => this.#options.laterShards?.(founding.settings as S, added));
+    members.start(founding.settings as S, this.#options.laterShards);
     this.#stop = async () => {
       await Promise.all([members.stop(), coordination.stop()]);
       await transport.stop();

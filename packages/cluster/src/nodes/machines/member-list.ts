@@ -1,4 +1,12 @@
-import { type KeyValue, type KvClient, KvError, modRevision, put, utf8 } from "@quorate/kv";
+import {
+  createKvClient,
+  type KeyValue,
+  type KvClient,
+  KvError,
+  modRevision,
+  put,
+  utf8,
+} from "@quorate/kv";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import { Listeners } from "@quorate/runtime/internal";
 import { is } from "@quorate/runtime/options/internal";
@@ -28,9 +36,13 @@ export interface Members {
 
 /**
  * Returns the stores to add to a cluster, given the settings that it was created with and the
- * stores that were added since.
+ * stores that were added since. It is called again if it throws a `KvError`.
  */
-export type LaterShards<S> = (settings: S, added: readonly string[]) => readonly string[];
+export type LaterShards<S> = (
+  settings: S,
+  added: readonly string[],
+  clientOf: (store: string) => Pick<KvClient, "range">,
+) => readonly string[] | Promise<readonly string[]>;
 
 const MEMBERS: Shape<Members> = {
   nodeIds: NAMES,
@@ -125,8 +137,8 @@ export class MemberList implements AsyncDisposable {
    * @param toAdd Called after the first read, with the stores that the list has. Those in its
    *   result that the list lacks are added as soon as possible.
    */
-  start(toAdd?: (added: readonly string[]) => readonly string[] | undefined): void {
-    this.#polling = this.#poll(toAdd);
+  start<S>(settings?: S, toAdd?: LaterShards<S>): void {
+    this.#polling = this.#poll(async () => (toAdd ? this.#storesToAdd(settings as S, toAdd) : []));
   }
 
   async stop(): Promise<void> {
@@ -176,12 +188,21 @@ export class MemberList implements AsyncDisposable {
     this.#publish(members);
   }
 
-  async #poll(toAdd: Parameters<MemberList["start"]>[0]): Promise<void> {
+  async #storesToAdd<S>(settings: S, toAdd: LaterShards<S>): Promise<readonly string[]> {
+    await using clients = new AsyncDisposableStack();
+    const transport = this.#transport!;
+    const nodes = (): string[] => Object.keys(this.addresses);
+    const clientOf = (store: string): KvClient =>
+      clients.use(createKvClient({ nodes, store }, { transport, clock: this.#clock }));
+    return await toAdd(settings, Object.keys(this.#known.addedStores ?? {}), clientOf);
+  }
+
+  async #poll(toAdd: () => Promise<readonly string[]>): Promise<void> {
     let stores: readonly string[] | undefined;
     while (!this.#stopping.signal.aborted) {
       try {
         this.#applyStored(await this.#kv.get(KEY, { signal: this.#stopping.signal }));
-        stores ??= toAdd?.(Object.keys(this.#known.addedStores ?? {})) ?? [];
+        stores ??= await toAdd();
         this.#onRead();
         await this.#addStores(stores.filter((name) => name !== ADDED_QUEUE));
         if (stores.includes(ADDED_QUEUE)) await this.#addQueue();
