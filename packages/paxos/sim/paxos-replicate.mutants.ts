@@ -13,9 +13,9 @@ const mutants: MutantsOfTarget = {
     {
       bug: "replicate() backs up a replica that lags",
       file: "packages/replication/src/replicate/node/replicated-node.ts",
-      original: "await this.#parts.reads.latest(() => this.#replica.freeze());",
+      original: "await this.#parts.reads.stored(() => this.#replica.freeze());",
       planted:
-        "this.#readiness.isReadable ? this.#replica.freeze() : await this.#parts.reads.latest(() => this.#replica.freeze());",
+        "this.#readiness.isReadable ? this.#replica.freeze() : await this.#parts.reads.stored(() => this.#replica.freeze());",
     },
     {
       bug: "replicate() checks that a cluster is new only before it suspends calls",

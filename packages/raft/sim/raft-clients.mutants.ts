@@ -45,8 +45,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a migration drops the timers",
       file: `${SOURCE}/replica/migration.ts`,
-      original: "version: program.version, timers, declared: kept };",
-      planted: "version: program.version, timers: [], declared: kept };",
+      original: "      timers,\n      declared: kept,",
+      planted: "      timers: [],\n      declared: kept,",
     },
     {
       bug: "a backup leaves out the timers",

@@ -46,8 +46,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a read during a transfer renews the lease",
       file: "packages/replication/src/driver/read/read-lease.ts",
-      original: "asked.term > this.#revokedTerm",
-      planted: "asked.term >= this.#revokedTerm",
+      original: "asked.term <= this.#revokedTerm",
+      planted: "asked.term < this.#revokedTerm",
     },
     {
       bug: "a snapshot lists the latest members instead of those at its index",

@@ -67,8 +67,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "replicate() serves before it has added a new property",
       file: "packages/replication/src/replicate/readiness/phase.ts",
-      original: "if (replica.newProperties) return",
-      planted: "if (replica.newProperties && false) return",
+      original: "if (replica.mustDeclare) return",
+      planted: "if (replica.mustDeclare && false) return",
     },
   ],
 };
