@@ -42,7 +42,7 @@ describe("a scan", () => {
     const { kv } = await accounts();
     for (let seed = 1; seed <= Number(process.env.SCAN_SEEDS ?? 12); seed++) {
       const random = seededRandom(seed);
-      const keys = [..."abcdefghijkl"];
+      const keys = "abcdefghijkl".split("");
       await kv.delete(ALL_KEYS);
       await Promise.all(keys.map((key) => kv.put(key, "old")));
       const change = pick(random, [
