@@ -124,6 +124,23 @@ describe.each(releases("replicate-timers"))("the timers that $release stored", (
   });
 });
 
+describe.each(releases("declared-shape"))("the shape that $release recorded", (recording) => {
+  it.each([
+    ["node", { tips: 5, coupons: 1 }],
+    ["backup", { sold: 0, tips: 1, coupons: 1 }],
+  ])("%s: a new nested property is added, and a deleted one is not", async (source, totals) => {
+    const stored = await storedData(recording);
+    await using node = await raft.replicate({
+      directory: join(stored, source),
+      state: { totals: { sold: 1, refunds: 1, tips: 1, coupons: 1 } },
+      actions: {},
+    });
+    if (source === "backup") await node.restore(join(stored, "state.backup"));
+    expect(await node.read((state) => state)).toEqual({ totals });
+    expect(await node.timers.list({ failed: true })).toMatchObject([{ name: "failed" }]);
+  });
+});
+
 describe.each(releases("failed-timers"))("the failed timers that $release stored", (recording) => {
   it.each([
     ["node", ["kept"], ["rerun", "kept"]],
