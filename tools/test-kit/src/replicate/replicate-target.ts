@@ -25,10 +25,11 @@ import { withoutFrames } from "../without-frames.ts";
 import { addressOf, withAddresses } from "./address-transport.ts";
 import { blockable } from "./blockable.ts";
 import { DrainWatch } from "./drain-watch.ts";
+import { Hoard, HOARD_ACTIONS, type HoardState } from "./hoard.ts";
 import { nodesInReach } from "./nodes-in-reach.ts";
 import { withWallTime } from "./with-wall-time.ts";
 
-interface State {
+interface State extends HoardState {
   readonly ids: number[];
   /** The version of the code that appended each ID. */
   readonly versions: number[];
@@ -86,6 +87,7 @@ function actionsOn({ node, version, hasNewAction, refuses, random, block }: Code
     return append.call(this, state, id, weight);
   }
   return {
+    ...HOARD_ACTIONS,
     append,
     ...((hasNewAction ? { newAppend } : {}) as { newAppend: typeof append }),
     appendThenThrow(state: State, id: number): number {
@@ -139,6 +141,8 @@ class ReplicateRun implements SwarmRun<Instance> {
   #largeCalls: number;
   readonly #deployment: "none" | "action" | "edit" | "version";
   readonly #migrates: boolean;
+  /** Present in the runs whose state reaches its quota. */
+  readonly #hoard: Hoard | undefined;
   /** If set, all other clocks are right. Otherwise any clock may jump. */
   readonly #wrongClock: string | undefined;
   readonly #usesBackups: boolean;
@@ -167,6 +171,7 @@ class ReplicateRun implements SwarmRun<Instance> {
     const deployment = pick(random, ["none", "action", "version"] as const);
     const code = random.fork("code");
     const isEdit = code.next() < 0.25;
+    this.#hoard = random.fork("quota").next() < 0.2 ? new Hoard(context) : undefined;
     this.#migrates = code.next() < 0.7;
     this.#stopsAll = !isEdit && deployment !== "action" && random.fork("stops-all").next() < 0.4;
     this.#killsSender = !this.#stopsAll && random.fork("sender").next() < 0.5;
@@ -206,6 +211,7 @@ class ReplicateRun implements SwarmRun<Instance> {
       dyingBeforeInstall(consensus, dies),
       {
         directory: "/data",
+        quotaBytes: this.#hoard?.nextQuotaBytes(),
         listen: addressOf(name),
         peers: this.#context.swarm.names.map(addressOf),
         log: {
@@ -356,6 +362,7 @@ class ReplicateRun implements SwarmRun<Instance> {
   checkEnd(core: readonly SimulatedNode<Instance>[]): void {
     const [first] = nodesInReach(this.#context, core, this.leader());
     const state = first!.instance!.node.readLocal((all) => all);
+    this.#hoard?.checkEnd(state);
     const { ids, versions, noise, file, newCalls, migrations, origin } = state;
     if (file.some((byte) => byte !== file[0])) throw new Error("a large write was applied in part");
     if (Number.isNaN(newCalls)) throw new Error("a new property has no initial value");
@@ -431,9 +438,10 @@ class ReplicateRun implements SwarmRun<Instance> {
   async #use(instance: Instance, environment: NodeEnvironment): Promise<void> {
     const mayRestore = this.#usesBackups && this.#acknowledged.size === 0;
     if (mayRestore && environment.random.next() < 0.6) await this.#restore(instance, environment);
-    await Promise.all(
-      Array.from({ length: CALLERS_PER_NODE }, () => this.#call(instance, environment)),
-    );
+    await Promise.all([
+      ...Array.from({ length: CALLERS_PER_NODE }, () => this.#call(instance, environment)),
+      this.#hoard?.use(instance.node, environment),
+    ]);
   }
 
   async #call(instance: Instance, environment: NodeEnvironment): Promise<void> {
@@ -559,6 +567,7 @@ export function replicateTarget(name: string, consensus: Consensus): SimulationT
       "reruns",
       "backups",
       "restores",
+      "deletes in a full state",
     ],
     faults: ["crash", "kill", "pause", "partition", "clog", "slow", "clock-jump", "leader-cut-off"],
     unreliableMessages: true,
