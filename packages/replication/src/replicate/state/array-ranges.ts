@@ -15,7 +15,7 @@ export interface Range {
 type Place = readonly [source: ArrayDraft, index: number];
 
 /** One in this many elements is indexed. A shorter range is found only near the previous one. */
-const STRIDE = 7;
+export const STRIDE = 7;
 /** An array is indexed if the action has read this fraction, so the index costs less than the reads. */
 const READ_FRACTION = 1 / 64;
 

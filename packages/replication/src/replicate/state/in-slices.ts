@@ -1,6 +1,7 @@
 /** Work on a whole state, done in slices so that it does not block the node. */
 import { type Clock, pause } from "@quorate/runtime";
 import { copyContents, type FrozenState } from "./frozen-state.ts";
+import { contentBytes } from "./object-bytes.ts";
 import { referenceCounts } from "./object-facts.ts";
 import { encodeState, StateDecoder } from "./state-codec.ts";
 import { Size, sizeOfState } from "./state-size.ts";
@@ -48,7 +49,8 @@ export async function measureInSlices(
   let count = 0;
   for (let object = unvisited.pop(); object; object = unvisited.pop()) {
     const contents = frozen.contentsOf(object);
-    error.addObject(object, contents);
+    error.bytes += contentBytes(object, contents);
+    error.objects++;
     for (const value of contents.values) {
       if (!isObject(value) || shared.has(value)) continue;
       if (referenceCounts.has(value)) shared.add(value);

@@ -2,10 +2,9 @@
  * The size of a state. It is measured while the state is decoded, and then follows each call's
  * writes. Counts of references show when an object has left the state.
  */
-import { type Contents, copyContents } from "./frozen-state.ts";
-import { entryBytes, ownBytes, tableBytes } from "./object-bytes.ts";
+import { entryBytes, ownBytes, tableBytes, valueBytes } from "./object-bytes.ts";
 import { referenceCounts } from "./object-facts.ts";
-import { isObject, kindOf, type ValueKind } from "./value-kind.ts";
+import { isObject, type ValueKind } from "./value-kind.ts";
 
 /** The size of some values, or a change of it. */
 export class Size {
@@ -19,9 +18,9 @@ export class Size {
     return this;
   }
 
-  /** Counts one object, without those that it refers to. */
-  addObject(object: object, contents: Contents = copyContents(object), sign: 1 | -1 = 1): void {
-    this.bytes += sign * ownBytes(object, kindOf(object)!, contents);
+  /** Counts one object, and passes those that it refers to to `children`. */
+  addObject(object: object, children?: object[], sign: 1 | -1 = 1): void {
+    this.bytes += sign * ownBytes(object, children);
     this.objects += sign;
   }
 }
@@ -44,10 +43,9 @@ export function measure(root: object): Size {
   const size = new Size();
   const counts = new Map([[root, 1]]);
   for (const object of counts.keys()) {
-    const contents = copyContents(object);
-    size.addObject(object, contents);
-    for (const value of contents.values)
-      if (isObject(value)) counts.set(value, (counts.get(value) ?? 0) + 1);
+    const children: object[] = [];
+    size.addObject(object, children);
+    for (const child of children) counts.set(child, (counts.get(child) ?? 0) + 1);
   }
   for (const [object, count] of counts) if (count > 1) referenceCounts.getOrInsert(object, count);
   return size;
@@ -61,7 +59,9 @@ export interface ChangedState {
 }
 
 /** Adds up what the writes of one call change. The node that runs it and each replica do this. */
-export class SizeChange extends StateSize {
+export class SizeChange {
+  readonly growth: Size = new Size();
+  needsScan = false;
   /** The references that objects have gained or lost, beyond the first to a new one. */
   gained: Map<object, number> | undefined;
   /** One element for each reference that has been removed. */
@@ -74,17 +74,22 @@ export class SizeChange extends StateSize {
   }
 
   addEntry(kind: ValueKind, key: unknown, value: unknown): void {
-    this.bytes += entryBytes(kind, key, value);
+    this.growth.bytes += entryBytes(kind, key, value);
   }
 
   removeEntry(kind: ValueKind, key: unknown, value: unknown): void {
-    this.bytes -= entryBytes(kind, key, value);
+    this.growth.bytes -= entryBytes(kind, key, value);
     if (isObject(value)) (this.#lost ??= []).push(value);
+  }
+
+  replaceValue(old: unknown, value: unknown): void {
+    this.growth.bytes += valueBytes(value) - valueBytes(old);
+    if (isObject(old)) (this.#lost ??= []).push(old);
   }
 
   /** Counts a change in the number of a plain object's keys. */
   resize(keyCount: number, growth: number): void {
-    this.bytes += tableBytes(keyCount + growth) - tableBytes(keyCount);
+    this.growth.bytes += tableBytes(keyCount + growth) - tableBytes(keyCount);
   }
 
   /** Subtracts the objects that have lost their last reference. Call it after all writes. */
@@ -98,9 +103,7 @@ export class SizeChange extends StateSize {
         this.needsScan = true;
         continue;
       }
-      const contents = copyContents(state.contentsOf(object));
-      this.addObject(object, contents, -1);
-      for (const value of contents.values) if (isObject(value)) lost!.push(value);
+      this.growth.addObject(state.contentsOf(object), lost, -1);
     }
   }
 }
@@ -114,7 +117,7 @@ export const COMMITTED: ChangedState = {
 /** Completes the change of a call that has been applied, and adds it to the state's size. */
 export function applyChange(size: StateSize, change: SizeChange): void {
   change.finish(COMMITTED);
-  size.add(change).needsScan ||= change.needsScan;
+  size.add(change.growth).needsScan ||= change.needsScan;
   change.gained?.forEach((gain, object) => {
     if (gain !== 0) referenceCounts.set(object, COMMITTED.referencesTo(object) + gain);
   });

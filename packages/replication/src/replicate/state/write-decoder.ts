@@ -67,23 +67,42 @@ function execute({ op, target, key, count, value }: Write, change: SizeChange): 
     for (let at = 0; at < count; at++) change.removeEntry("array", 0, target[(key as number) + at]);
     for (const item of value as unknown[]) change.addEntry("array", 0, item);
     replaceRange(target, key as number, count, value as unknown[]);
-  } else if (target instanceof Set || target instanceof Map) {
-    const kind = target instanceof Map ? "map" : "set";
-    if (target.has(key)) change.removeEntry(kind, key, kind === "map" ? valueAt(target, key) : key);
-    if (op === OP.delete) return void target.delete(key);
-    change.addEntry(kind, key, kind === "map" ? value : key);
-    insert(target, key, value);
-  } else {
-    const wasPresent = Object.hasOwn(target, key as string);
-    if (wasPresent) change.removeEntry("object", key, Reflect.get(target, key as string));
-    if (wasPresent !== (op === OP.set)) {
-      change.resize(keyCountOf(target), wasPresent ? -1 : 1);
-      adjustKeyCount(target, wasPresent ? -1 : 1);
+  } else if (target instanceof Set) {
+    if (op === OP.delete) {
+      if (target.delete(key)) change.removeEntry("set", key, key);
+    } else if (!target.has(key)) {
+      change.addEntry("set", key, key);
+      insert(target, key, key);
     }
-    if (op === OP.delete) return void Reflect.deleteProperty(target, key as string);
-    change.addEntry("object", key, value);
-    setProperty(target, key as string, value);
-  }
+  } else if (target instanceof Map) {
+    const old: unknown = target.get(key);
+    if (op === OP.delete) {
+      if (target.delete(key)) change.removeEntry("map", key, old);
+      return;
+    }
+    const { size } = target;
+    insert(target, key, value);
+    if (target.size > size) change.addEntry("map", key, value);
+    else change.replaceValue(old, value);
+  } else writeProperty(op, target as Record<string, unknown>, key as string, value, change);
+}
+
+function writeProperty(
+  op: number,
+  target: Record<string, unknown>,
+  key: string,
+  value: unknown,
+  change: SizeChange,
+): void {
+  const wasPresent = Object.hasOwn(target, key);
+  if (wasPresent !== (op === OP.set)) {
+    change.resize(keyCountOf(target), wasPresent ? -1 : 1);
+    adjustKeyCount(target, wasPresent ? -1 : 1);
+    if (wasPresent) change.removeEntry("object", key, target[key]);
+    else change.addEntry("object", key, value);
+  } else if (wasPresent) change.replaceValue(target[key], value);
+  if (op === OP.set) setProperty(target, key, value);
+  else Reflect.deleteProperty(target, key);
 }
 
 /** Decodes the format of `write-format.ts`. */
@@ -106,7 +125,7 @@ class WriteDecoder {
       writes.push(this.#read(op));
       this.#fill();
     }
-    for (const object of this.#created) this.#change.addObject(object);
+    for (const object of this.#created) this.#change.growth.addObject(object);
     return writes;
   }
 

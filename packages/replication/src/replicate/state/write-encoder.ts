@@ -1,6 +1,6 @@
 import type { ByteWriter } from "../../core/byte-writer.ts";
 import { ReplicationError } from "../../replication-error.ts";
-import { type Range, RangeFinder } from "./array-ranges.ts";
+import { type Range, RangeFinder, STRIDE } from "./array-ranges.ts";
 import type { Draft, Writes } from "./draft.ts";
 import { requireWithinLimit } from "./engine-limits.ts";
 import { keyCountOf } from "./object-facts.ts";
@@ -74,8 +74,8 @@ export class WriteEncoder implements Writes {
     const suffix = suffixOf(copy, replaced);
     if (suffix !== undefined) requireWithinLimit("string", (copy as string).length);
     const kind = this.#targetKind;
-    if (!isNew) this.change.removeEntry(kind, key, replaced);
-    this.change.addEntry(kind, key, copy);
+    if (isNew) this.change.addEntry(kind, key, copy);
+    else this.change.replaceValue(replaced, copy);
     this.#begin(suffix === undefined ? OP.set : OP.append);
     this.#value(key);
     if (kind !== "set") this.#value(suffix ?? copy, replaced);
@@ -179,7 +179,7 @@ export class WriteEncoder implements Writes {
       this.change.share(object);
       return writeCount(writer.byte(TAG.reference), number);
     }
-    this.change.addObject(object);
+    this.change.growth.addObject(object);
     created.set(object, created.size);
     if (ArrayBuffer.isView(object)) this.#requireRoom(object.byteLength);
     if (writeObjectStart(writer, object)) this.#unfilled.push([object, replaced]);
@@ -216,6 +216,10 @@ export class WriteEncoder implements Writes {
     requireWithinLimit("array", items.length);
     writeCount(this.#writer, items.length);
     const draft = Array.isArray(replaced) ? this.#draftOf(replaced) : undefined;
+    if (!draft && items.length < STRIDE) {
+      for (const item of items) this.#value(item);
+      return;
+    }
     (this.#ranges ??= new RangeFinder(this.#drafts)).divide(items, draft, (at, range) => {
       const item = items[at];
       const isWorthNaming =
