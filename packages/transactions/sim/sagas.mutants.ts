@@ -53,7 +53,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a pivot whose response is lost counts as failed",
       file: `${SRC}/saga-execution.ts`,
-      original: " || !refusal",
+      original: "if (!refusal) isInDoubt = true;",
       planted: "",
     },
     {

@@ -28,6 +28,7 @@ const VALUE = "$quorate:value";
 /** NUL and lone surrogates, which the JSON columns of databases reject. */
 const UNSAFE_TEXT = /[\0\p{Surrogate}]/u;
 
+type OnLoss = (message: string) => void;
 type Path = readonly (string | number)[];
 /** The path within the JSON, the type, and the exact text of a string or number. */
 type TypedPart = readonly [path: Path, type: string, exact?: string];
@@ -43,12 +44,14 @@ const UNDEFINED_TEXT = JSON.stringify({ [VALUE]: null, [TYPES]: [[[], "undefined
  * properties without functions.
  *
  * @param name Names the value in messages, for example `the input of the action "hold"`.
+ * @param onLoss If given, an object whose data are not in its properties is reported to it, and
+ * stored as any other instance.
  * @throws {TransactionsError} `invalid-option`, with the path of a cycle, function, symbol or object
  * whose data are not in its properties, or if the value exceeds `MAX_VALUE_BYTES`.
  */
-export function encodeValue(value: unknown, name: string): string {
+export function encodeValue(value: unknown, name: string, onLoss?: OnLoss): string {
   if (value === undefined) return UNDEFINED_TEXT;
-  const text = JSON.stringify(new Encoder(name).encode(value));
+  const text = JSON.stringify(new Encoder(name, onLoss).encode(value));
   if (text.length > MAX_VALUE_BYTES / 3 && Buffer.byteLength(text) > MAX_VALUE_BYTES) {
     throw tooLarge(name);
   }
@@ -88,6 +91,7 @@ function sortKeys(_key: string, json: unknown): unknown {
 /** Converts one value to JSON, and collects the types that the conversion loses. */
 class Encoder {
   readonly #name: string;
+  readonly #onLoss: OnLoss | undefined;
   /** Children come before their parents, which is the order in which they are restored. */
   readonly #types: TypedPart[] = [];
   readonly #path: (string | number)[] = [];
@@ -97,8 +101,9 @@ class Encoder {
   /** A lower bound of the size so far, so that an oversized value is rejected early. */
   #bytes = 0;
 
-  constructor(name: string) {
+  constructor(name: string, onLoss: OnLoss | undefined) {
     this.#name = name;
+    this.#onLoss = onLoss;
   }
 
   encode(value: unknown): unknown {
@@ -178,9 +183,9 @@ class Encoder {
 
   #convertInstance(value: object, className: string): unknown {
     if (!hasToJson(value) && isOpaque(value)) {
-      throw this.#reject(
-        `is an instance of ${className}, whose data would be lost; convert it first`,
-      );
+      const problem = `is an instance of ${className}, whose data would be lost; convert it first`;
+      if (!this.#onLoss) throw this.#reject(problem);
+      this.#onLoss(`in ${this.#name}, ${formatPath(this.#path)} ${problem}`);
     }
     this.#instances++;
     const data = hasToJson(value) ? value.toJSON() : value;

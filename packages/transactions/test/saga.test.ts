@@ -275,7 +275,33 @@ describe("a saga", () => {
   });
 });
 
-describe("a step without a compensation", () => {
+describe("a step without a compensation that is not the pivot", () => {
+  const done = { run: async () => {} };
+  const reversible = { ...done, compensate: async () => {} };
+  const runBefore = (rest: (steps: SagaSteps<unknown>) => SagaSteps<unknown>, error: Error) => {
+    const errors = [error];
+    const check = { run: async () => errors.length > 0 && Promise.reject(errors.pop()) };
+    const saga = coordinator().saga("order", (steps) => rest(steps.step("check", check)));
+    return until(saga.run("o1", 1));
+  };
+
+  it.each<(steps: SagaSteps<unknown>) => SagaSteps<unknown>>([
+    (steps) => steps.pivot("charge", done),
+    (steps) => steps.step("log", done).step("hotel", reversible),
+  ])("fails on any error but a timeout if the saga can be undone after it (%#)", async (rest) => {
+    expect(await runBefore(rest, new Error("bad address"))).toMatchObject({ kind: "undone" });
+    records = new SagaRecords(clock);
+    const timeout = Object.assign(new Error("too slow"), { code: "timeout" });
+    expect(await runBefore(rest, timeout)).toMatchObject({ kind: "finished" });
+  });
+
+  it("is retried if no pivot and no compensation follows it", async () => {
+    const outcome = await runBefore((steps) => steps.step("mail", done), new Error("no response"));
+    expect(outcome).toMatchObject({ kind: "finished" });
+  });
+});
+
+describe("a pivot without a compensation", () => {
   const error = (fields: object) => Object.assign(new Error("no"), fields);
   const cyclic = error({});
   cyclic.cause = cyclic;
@@ -326,6 +352,16 @@ describe("a saga's values", () => {
   it("are rejected before any step runs if the input cannot be stored", async () => {
     await expect(release().run("t1", { done() {} })).rejects.toThrow("value.done is a function");
     expect([...calls, ...keys()]).toEqual([]);
+  });
+
+  it("reach a compensation although a part of the result has lost its data", async () => {
+    let seen: unknown;
+    bodies["hotel"] = () => ({ data: { room: 4 }, response: new Response() });
+    bodies["flight"] = fail("full");
+    bodies["-hotel"] = ({ results }) => (seen = results.hotel.data);
+    await release().run();
+    expect(seen).toEqual({ room: 4 });
+    expect(warnings).toEqual([expect.stringContaining("value.response is an instance of")]);
   });
 
   it.each(["hotel", "charge", "mail"])("do not repeat %s if it returns a cycle", async (step) => {
@@ -837,7 +873,7 @@ it("a pivot is retried after a plain error, and undoes its saga by a stated refu
   expect(reported).toEqual([expect.stringMatching(/retried: timed out.*StepRefusedError/)]);
 });
 
-describe("a pivot that gets 409", () => {
+describe("a pivot that gets 401 or 409", () => {
   const respond = (...statuses: number[]) => {
     bodies["charge"] = async () => {
       const status = statuses.length > 1 ? statuses.shift() : statuses[0];
@@ -848,7 +884,10 @@ describe("a pivot that gets 409", () => {
   it.each([
     [[409, 200], "undone"],
     [[504, 409, 409, 200], "finished"],
-    [[504, 409], "undone"],
+    [[504, ...Array(40).fill(409), 200], "finished"],
+    [[504, 409, 402], "undone"],
+    [[401, 200], "undone"],
+    [[504, 401, 200], "finished"],
   ])("with the responses %j ends as %s", async (statuses, kind) => {
     respond(...statuses);
     expect(await release().run()).toMatchObject({ kind });

@@ -14,6 +14,11 @@ it.each([
   expect([refusalIn(error), refusalIn(wrapped(error))]).toEqual(["final", "final"]);
 });
 
+it.each([{ status: 401 }, { status: 409 }, { $metadata: { httpStatusCode: 400 } }])(
+  "%o refuses only its own attempt",
+  (error) => expect(refusalIn(wrapped(error))).toBe("attempt"),
+);
+
 it("no other error states a refusal", () => {
   const cycle = new Error("cycle");
   cycle.cause = cycle;

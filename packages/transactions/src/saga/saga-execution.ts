@@ -22,6 +22,7 @@ import {
   type StepRecord,
 } from "./saga-journal.ts";
 import {
+  actsAsPivot,
   isPastPivot,
   remainingSteps,
   type SagaProgress,
@@ -55,8 +56,6 @@ export interface ExecutionOptions {
   readonly beforeRetry?: (error: unknown) => void;
 }
 
-/** How long a 409 after a lost response is retried. It may also be the first request's outcome. */
-const IN_PROGRESS_MS = 300_000;
 /** Characters of an error message that the journal stores. */
 const MAX_MESSAGE_CHARACTERS = 4_000;
 /** Characters up to which a result is assumed to fit into any store. */
@@ -161,9 +160,8 @@ export class SagaExecution {
   /** Runs the step until it has succeeded, or has failed in a way that the saga can compensate. */
   async #runStep(step: NamedStep): Promise<StepAttempt> {
     const { progress } = this.#saga;
-    const { clock } = this.#environment;
     // The process before a takeover may have sent this step's request.
-    let lostAtMs = step.name === this.#resumedStep ? clock.now() : -Infinity;
+    let isInDoubt = step.name === this.#resumedStep;
     // Counts the calls that timed out and are still running. While one of them can still succeed,
     // the failure of a retry proves nothing.
     let unsettled = 0;
@@ -181,11 +179,13 @@ export class SagaExecution {
       });
       if (lateResult) return { result: lateResult };
       const refusal = refusalIn(error);
-      if (!refusal) lostAtMs = clock.now();
-      const isRunning = refusal === "conflict" && clock.now() - lostAtMs < IN_PROGRESS_MS;
-      const isUnknown = unsettled > 0 || !refusal || isRunning;
+      if (!refusal) isInDoubt = true;
+      const isUnknown = actsAsPivot(progress, this.#definition, step)
+        ? refusal !== "final" && isInDoubt
+        : codeField(error).code === "timeout";
+      const mustRetry = !hasCompensation(step.step) && (unsettled > 0 || isUnknown);
       // Throwing retries the step. Returning the error fails it, which starts the compensation.
-      if ((isUnknown && !hasCompensation(step.step)) || isPastPivot(progress)) throw error;
+      if (mustRetry || isPastPivot(progress)) throw error;
       return attempt;
     });
   }

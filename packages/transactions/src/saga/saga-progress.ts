@@ -1,6 +1,6 @@
 /** Pure functions over a saga's recorded state: which step is next, and whether the code fits. */
 import { describeValue } from "@quorate/runtime/options/internal";
-import type { NamedStep } from "./saga-steps.ts";
+import { hasCompensation, type NamedStep } from "./saga-steps.ts";
 
 /** A step's result in its stored form, or the reason why it could not be stored. */
 export type StoredResult = { readonly text: string } | { readonly unstored: string };
@@ -52,6 +52,21 @@ export function remainingSteps(progress: SagaProgress): readonly string[] {
 
 export function isPastPivot({ pivot, results }: SagaProgress): boolean {
   return pivot !== undefined && results.has(pivot);
+}
+
+/**
+ * Whether the step is the pivot or, in a saga without one, no later step has a compensation. After
+ * any other step the saga is meant to be undone even if it has succeeded, so its effect need not be
+ * known.
+ */
+export function actsAsPivot(
+  { steps, pivot }: StepList,
+  definition: readonly NamedStep[],
+  { name }: NamedStep,
+): boolean {
+  if (pivot !== undefined) return name === pivot;
+  const later = steps.slice(steps.indexOf(name) + 1);
+  return !definition.some((other) => later.includes(other.name) && hasCompensation(other.step));
 }
 
 /**

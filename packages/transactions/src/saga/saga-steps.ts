@@ -44,9 +44,10 @@ export interface CompensationContext<
 export interface SagaStep<Input, Results, Result, Name extends string = never> {
   /**
    * Performs the step. It can run more than once, for example if its process crashes before the
-   * result is stored. A throw fails a step that has a compensation. Without one, only a
-   * `StepRefusedError` or an HTTP status of 4xx, other than 408, 425, 429 and 499, fails it. After
-   * any other error the effect is unknown, and the step is retried.
+   * result is stored. A throw fails the step, except at a pivot without a compensation: only a
+   * `StepRefusedError` or an HTTP status of 4xx, other than 408, 425, 429 and 499, fails that. After
+   * any other error its effect is unknown, and it is retried. In a saga without a pivot, the same
+   * holds for the steps after the last one that has a compensation.
    */
   run(context: SagaContext<Input, Results>): Promise<Result>;
   /**

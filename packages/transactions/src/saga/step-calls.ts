@@ -80,13 +80,18 @@ export class StepCalls {
   /** Reports that a step has succeeded and its result is lost. */
   unstored(name: string, error: unknown): StoredResult {
     const unstored = messageOf(error);
-    const message = `${unstored}. The step counts as done, and reading its result throws`;
-    this.#environment.warn("QUORATE_LOSSY_VALUE", `result ${this.#label(name)}`, message, {
-      saga: this.#ref.saga,
-      step: name,
-    });
+    this.#warn(
+      "result",
+      name,
+      `${unstored}. The step counts as done, and reading its result throws`,
+    );
     this.#environment.report(error);
     return { unstored };
+  }
+
+  #warn(lost: "result" | "part", step: string, message: string): void {
+    const fields = { saga: this.#ref.saga, step };
+    this.#environment.warn("QUORATE_LOSSY_VALUE", `${lost} ${this.#label(step)}`, message, fields);
   }
 
   #attempt<T>(step: string, kind: "run" | "compensate", call: () => Promise<T>): Promise<T> {
@@ -98,8 +103,10 @@ export class StepCalls {
   }
 
   #store(name: string, result: unknown): StoredResult {
+    // The step has had its effect, so a refusal would only hide the rest from its compensation.
+    const onLoss = (message: string): void => this.#warn("part", name, message);
     try {
-      return { text: encodeValue(result, `the result of ${this.#label(name)}`) };
+      return { text: encodeValue(result, `the result of ${this.#label(name)}`, onLoss) };
     } catch (error) {
       return this.unstored(name, error);
     }
