@@ -7,35 +7,40 @@
 /**
  * Describes the first part of a value that `JSON.stringify` writes as `null`, as `{}` or as an
  * object of indexes. The value must have no cycle.
+ *
+ * @param allowsNull Passes `NaN`, `Infinity` and an invalid `Date`, which are written as `null`.
  */
-export function findJsonLoss(value: unknown): string | undefined {
-  if (typeof value !== "object" || value === null || !hasToJson(value)) return findInData(value);
-  if (value instanceof Date) return Number.isNaN(value.getTime()) ? "an invalid Date" : undefined;
+export function findJsonLoss(value: unknown, allowsNull?: boolean): string | undefined {
+  if (typeof value !== "object" || value === null || !hasToJson(value))
+    return findInData(value, allowsNull);
+  if (value instanceof Date)
+    return allowsNull || !Number.isNaN(value.getTime()) ? undefined : "an invalid Date";
   // A Buffer converts itself to an array of bytes, which need not be built again.
-  return ArrayBuffer.isView(value) ? undefined : findInData(value.toJSON(""));
+  return ArrayBuffer.isView(value) ? undefined : findInData(value.toJSON(""), allowsNull);
 }
 
-function findInData(value: unknown): string | undefined {
-  if (typeof value === "number") return Number.isFinite(value) ? undefined : String(value);
+function findInData(value: unknown, allowsNull?: boolean): string | undefined {
+  if (typeof value === "number")
+    return allowsNull || Number.isFinite(value) ? undefined : String(value);
   if (typeof value !== "object" || value === null) return undefined;
-  if (Array.isArray(value)) return findInArray(value);
+  if (Array.isArray(value)) return findInArray(value, allowsNull);
   if (value.constructor !== Object && isOpaque(value)) {
     return `a value of type ${value.constructor?.name || "Iterator"}`;
   }
   for (const name in value) {
     const member: unknown = (value as Record<string, unknown>)[name];
     if (typeof member === "string" || Number.isFinite(member)) continue;
-    const loss = Object.hasOwn(value, name) ? findJsonLoss(member) : undefined;
+    const loss = Object.hasOwn(value, name) ? findJsonLoss(member, allowsNull) : undefined;
     if (loss !== undefined) return `${loss} in the property "${name}"`;
   }
   return undefined;
 }
 
-function findInArray(array: readonly unknown[]): string | undefined {
+function findInArray(array: readonly unknown[], allowsNull?: boolean): string | undefined {
   for (let index = 0; index < array.length; index++) {
     const element = array[index];
     if (typeof element === "string" || Number.isFinite(element)) continue;
-    const loss = findJsonLoss(element);
+    const loss = findJsonLoss(element, allowsNull);
     if (loss !== undefined) return loss;
   }
   return undefined;

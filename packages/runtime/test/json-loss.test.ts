@@ -33,7 +33,17 @@ it("passes every value whose data JSON retains", () => {
     [new Date(0), new URL("a:b"), Buffer.from("a"), new Order(), new Ping(), () => {}],
     [Object.assign(new Money(), { toJSON: () => "1.50" })],
   ];
-  expect(values.flat().flatMap(placed).map(findJsonLoss).filter(Boolean)).toEqual([]);
+  expect(
+    values
+      .flat()
+      .flatMap(placed)
+      .filter((each) => findJsonLoss(each)),
+  ).toEqual([]);
+});
+
+it("passes what JSON writes as null, if the caller allows that", () => {
+  const values = [NaN, -Infinity, new Date(NaN)].flatMap(placed);
+  expect(values.filter((each) => findJsonLoss(each, true))).toEqual([]);
 });
 
 it.each([

@@ -24,7 +24,7 @@ export interface KvSinkOptions<T> {
   readonly keyOf: (record: T) => string;
   /** Whether a record deletes its key. @default no record does */
   readonly isDeleted?: (record: T) => boolean;
-  /** @default JSON. The run fails for a record whose data JSON would lose, as of a `Set` or `NaN`. */
+  /** @default JSON. The run fails for a record whose data JSON would lose, as of a `Set`. */
   readonly encode?: (record: T) => BytesLike;
   /**
    * The run's checkpoint store. If it has no checkpoint to resume from, the output of an earlier
@@ -164,7 +164,8 @@ function unreserved(key: string): string {
 }
 
 function requireJson(key: string, json: unknown): void {
-  const loss = findJsonLoss(json);
+  // One record's `NaN`, as from 0 / 0, would fail the run again after each restart.
+  const loss = findJsonLoss(json, true);
   if (loss === undefined) return;
   const message = `cannot write the key "${key}": JSON cannot represent ${loss}; convert it first`;
   throw new KvError("invalid-option", message);

@@ -60,7 +60,9 @@ describe("a store as a sink", () => {
     const plain = kvSink<Count>({ store: kv, prefix: PREFIX, checkpoints, keyOf: ({ of }) => of });
     const own = await plain.open({ id: "counts", subtask: 0, subtasks: 1 });
     await own.write([{ of: "north", count: NaN }]);
-    expect(() => own.prepare(1)).toThrow('"north": JSON cannot represent NaN');
+    expect(own.prepare(1)).toBeDefined();
+    await own.write([{ of: "north", count: new Set([1]) as never }]);
+    expect(() => own.prepare(2)).toThrow('"north": JSON cannot represent a value of type Set');
   });
 
   it.each([undefined, "a checkpoint"])(
