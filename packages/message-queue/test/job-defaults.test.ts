@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { MAX_JOB_IDS } from "../src/core/job-ids.ts";
 import { MAX_UNFINISHED_JOBS } from "../src/core/job-reading.ts";
 import { createMessageQueue, PermanentJobError } from "../src/index.ts";
@@ -288,6 +288,18 @@ it("a value whose data JSON would lose is not published", async () => {
     message: expect.stringContaining('a value of type Set in the property "tags"'),
   });
   expect(partition.end).toBe(0);
+});
+
+it("createTopic warns only if an existing topic differs in a given setting", async () => {
+  const { queue, run } = await withJobs();
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  await run(queue.createTopic("u", { partitions: 2, retention: { ageMs: 1, bytes: 2 } }));
+  await run(queue.createTopic("u", { retention: { bytes: 2, ageMs: 1 } }));
+  expect(await run(queue.createTopic("u", { partitions: 3 }))).toBe(false);
+  expect(warn.mock.calls.map(([message]) => message)).toEqual([
+    expect.stringContaining("unchanged: partitions is 2, not 3. Call changeTopic"),
+  ]);
 });
 
 it("a dead letter of a deleted group stays until it is retried in another group", async () => {

@@ -1,4 +1,5 @@
 import { type Clock, type FileSystem, type Random, systemFileSystem } from "@quorate/runtime";
+import { emitWarning } from "@quorate/runtime/internal";
 import { is, type OptionRules, type Rule } from "@quorate/runtime/options/internal";
 import type { Transport } from "@quorate/transport";
 import { backUpToFile, restoreFromFile } from "../backup/backup-file.ts";
@@ -113,6 +114,7 @@ export class QueueClient implements AsyncDisposable {
 
   /**
    * Creates a topic. If it already exists, resolves with `false` and leaves its settings unchanged.
+   * It then warns with `QUORATE_QUEUE_SETTINGS` if a given setting differs.
    *
    * @throws {QueueError} `invalid-name`, `invalid-option`, `invalid-partitions`, `too-many`;
    * `other-protocol` if one of the `groups` has subscribers.
@@ -130,6 +132,8 @@ export class QueueClient implements AsyncDisposable {
     } catch (error) {
       if (!hasCode(error, "topic-exists")) throw error;
       isNew = false;
+      if (Object.keys(checked).length > 0)
+        warnOfOtherSettings(await this.describeTopic(name), checked);
     }
     for (const group of groups) await this.#link.call("addWorkerGroup", { group, topic: name });
     return isNew;
@@ -280,4 +284,16 @@ function validatedSettings<Settings extends TopicSettings>(
   const checked = validate.options(owner, settings, rules);
   requireSettings(checked);
   return checked;
+}
+
+function warnOfOtherSettings(topic: TopicInfo, wanted: TopicSettings): void {
+  // The list of keys fixes their order.
+  const textOf = (setting: unknown): string =>
+    JSON.stringify(setting, ["ageMs", "bytes", "byKey", "tombstoneMs"]);
+  const differences = (["partitions", "retention", "maxMessageBytes"] as const)
+    .filter((key) => wanted[key] !== undefined && textOf(wanted[key]) !== textOf(topic[key]))
+    .map((key) => `${key} is ${textOf(topic[key])}, not ${textOf(wanted[key])}`);
+  if (differences.length === 0) return;
+  const message = `the topic "${topic.name}" already exists and is unchanged: ${differences.join("; ")}. Call changeTopic to apply the settings`;
+  emitWarning("QUORATE_QUEUE_SETTINGS", message, { topic: topic.name });
 }
