@@ -66,11 +66,18 @@ export class SizeChange {
   gained: Map<object, number> | undefined;
   /** One element for each reference that has been removed. */
   #lost: object[] | undefined;
+  /** The objects in the ranges that new arrays have taken from others, in their order. */
+  #inRanges: object[] | undefined;
 
   /** Counts a further reference to an object. */
   share(object: object): void {
     const gained = (this.gained ??= new Map<object, number>());
     gained.set(object, (gained.get(object) ?? 0) + 1);
+  }
+
+  /** Same as `share`, for an element of a range. */
+  shareElement(object: object): void {
+    (this.#inRanges ??= []).push(object);
   }
 
   addEntry(kind: ValueKind, key: unknown, value: unknown): void {
@@ -94,6 +101,7 @@ export class SizeChange {
 
   /** Subtracts the objects that have lost their last reference. Call it after all writes. */
   finish(state: ChangedState): void {
+    if (this.#inRanges) this.#shareRanges(this.#inRanges, state);
     const lost = this.#lost;
     for (let object = lost?.pop(); object; object = lost!.pop()) {
       const gain = (this.gained?.get(object) ?? 0) - 1;
@@ -105,6 +113,27 @@ export class SizeChange {
       }
       this.growth.addObject(state.contentsOf(object), lost, -1);
     }
+  }
+
+  /**
+   * After `filter` or a spread, most elements lose the old array's reference and gain the new one's.
+   * Pairing those off in their order spares each an entry in `gained`.
+   */
+  #shareRanges(elements: readonly object[], state: ChangedState): void {
+    const lost = this.#lost ?? [];
+    const at = lost.findIndex((object) => Array.isArray(object));
+    const old = lost[at];
+    let paired = 0;
+    if (old && state.referencesTo(old) === 1 && !this.gained?.has(old) && !elements.includes(old)) {
+      const children: object[] = [];
+      this.growth.addObject(lost.splice(at, 1)[0]!, children, -1);
+      for (const child of children) {
+        if (child === elements[paired]) paired++;
+        else lost.push(child);
+      }
+      this.needsScan = true;
+    }
+    for (; paired < elements.length; paired++) this.share(elements[paired]!);
   }
 }
 

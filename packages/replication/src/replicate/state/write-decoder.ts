@@ -203,7 +203,7 @@ class WriteDecoder {
     const start = readCount(this.#reader);
     for (let at = start, end = start + readCount(this.#reader); at < end; at++) {
       const item = source[at];
-      if (isObject(item)) this.#change.share(item);
+      if (isObject(item)) this.#change.shareElement(item);
       items.push(item);
     }
   }

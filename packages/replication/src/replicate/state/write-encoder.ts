@@ -231,7 +231,7 @@ export class WriteEncoder implements Writes {
 
   #range({ source, index, count }: Range): void {
     for (let at = index; at < index + count; at++)
-      if (isObject(source.base[at])) this.change.share(source.base[at] as object);
+      if (isObject(source.base[at])) this.change.shareElement(source.base[at] as object);
     this.#requireRoom(0);
     this.#writer.byte(WRITE_TAG.range);
     this.#name(source);
