@@ -55,7 +55,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "replicate() keeps the changes of an action that threw",
       file: "packages/replication/src/replicate/state/array-draft.ts",
-      original: "    undoSplices(this.base, this.splices);",
+      original: "    if (this.#changes) undoSplices(this.base, this.#changes.splices);",
       planted: "",
     },
     {
@@ -69,6 +69,18 @@ const mutants: MutantsOfTarget = {
       file: "packages/replication/src/replicate/readiness/phase.ts",
       original: "if (replica.mustDeclare) return",
       planted: "if (replica.mustDeclare && false) return",
+    },
+    {
+      bug: "replicate() runs two calls with one idempotency key if they share a round",
+      file: "packages/replication/src/replicate/actions/run-keyed-call.ts",
+      original: "keys.added.get(key!) ?? keys.committed.get(key!)",
+      planted: "keys.committed.get(key!)",
+    },
+    {
+      bug: "replicate() repeats an endless call on the next leader without a trial",
+      file: "packages/replication/src/replicate/rounds/slow-calls.ts",
+      original: "return isRepeat || calls.some(",
+      planted: "return (isRepeat && false) || calls.some(",
     },
   ],
 };

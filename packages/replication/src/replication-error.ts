@@ -43,6 +43,7 @@ import { messageOf, Validator } from "@quorate/runtime/options/internal";
  * - `version-mismatch`: the state is newer than this node's code, or its migration failed.
  * - `not-empty`: a backup cannot be restored into a cluster whose state a call has changed.
  * - `key-reused`: the idempotency key belongs to a call with another action or other arguments.
+ * - `too-slow`: an action or a query did not return within `actionTimeoutMs`. It had no effect.
  */
 export type ReplicationErrorCode =
   | "invalid-option"
@@ -63,7 +64,8 @@ export type ReplicationErrorCode =
   | "out-of-sync"
   | "version-mismatch"
   | "not-empty"
-  | "key-reused";
+  | "key-reused"
+  | "too-slow";
 
 /** Validates the options and arguments of this package. */
 export const validate: Validator = new Validator(
@@ -88,6 +90,7 @@ export class ReplicationError extends QuorateError<ReplicationErrorCode> {
       "version-mismatch",
       "not-empty",
       "key-reused",
+      "too-slow",
     ]);
   }
 

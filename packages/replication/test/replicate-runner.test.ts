@@ -39,6 +39,7 @@ function createRunner(outcomes = []) {
     timeoutMs: 10_000,
     maxCommandBytes: MAX_COMMAND_BYTES,
     log: { machine, propose, status: () => ({ nodeId: "me", leader: "me" }) },
+    slowCalls: { run: (submissions, runRound) => runRound(submissions), takeRequest() {} },
     readiness: { isReady: true, until: (...given) => waiters.until(...given), stop },
   };
   const runner = new Runner({ ...parts, writer: new EntryWriter(parts) });

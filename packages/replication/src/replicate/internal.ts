@@ -4,4 +4,5 @@
  * @packageDocumentation
  */
 export { replicateWith } from "./node/replicate.ts";
+export type { RunWithin } from "./rounds/watchdog.ts";
 export { replicateInMemoryWith } from "./testing/test-cluster.ts";

@@ -1,4 +1,5 @@
 import type { Consensus } from "@quorate/replication/member";
+import type { RunWithin } from "@quorate/replication/replicate/internal";
 import { type Clock, pause } from "@quorate/runtime";
 import type { SwarmContext } from "@quorate/simulation";
 
@@ -7,6 +8,10 @@ interface Blockable {
   readonly consensus: Consensus;
   /** For an action to call. The node then behaves as if the action had taken this long. */
   readonly block: (durationMs: number) => void;
+  /** Cuts a `block` short at the limit. The action's code still runs to its end. */
+  readonly runWithin: RunWithin;
+  /** The time until the running action is interrupted. */
+  readonly leftMs: () => number;
 }
 
 /** No virtual time passes in an action, so the node's clock jumps, and the node waits for it. */
@@ -28,8 +33,18 @@ export function blockable<Instance>(
         : propose(...given);
     return node;
   };
+  let limitEndMs = Infinity;
+  const runWithin: RunWithin = (limitMs, work) => {
+    limitEndMs = now() + limitMs;
+    try {
+      work();
+      return untilMs === limitEndMs ? "busy" : undefined;
+    } finally {
+      limitEndMs = Infinity;
+    }
+  };
   const block = (durationMs: number): void => {
-    const endMs = (untilMs = now() + durationMs);
+    const endMs = (untilMs = Math.min(now() + durationMs, limitEndMs));
     host.pause();
     world.clock.setTimer(endMs - clock.now(), () => untilMs === endMs && host.resume());
   };
@@ -41,5 +56,7 @@ export function blockable<Instance>(
     },
     consensus: { ...consensus, createNode },
     block,
+    runWithin,
+    leftMs: () => limitEndMs - now(),
   };
 }

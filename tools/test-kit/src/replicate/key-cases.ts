@@ -100,6 +100,22 @@ export function keyCases(consensus: Consensus): void {
     expect(counts()).toEqual([0, 0, 0]);
   });
 
+  test("keys count toward the quota until they expire, and a full state serves repeats and deletes", async () => {
+    const run = (state: any): unknown => void state.ids.pop();
+    const limits = { quotaBytes: 10_000, keyRetentionMs: 60_000 };
+    const state = { soup: 100, ids: [1] };
+    const lab = createLab(consensus, { ...limits, peers: [], state, actions: { buy, run } });
+    const node = await lab.start(A);
+    const calls = Array.from({ length: 99 }, (_, at) => keyed(node, `${at}`).buy(1));
+    const last = (await lab.done(Promise.allSettled(calls))).at(-1);
+    expect(last).toMatchObject({ reason: { code: "no-space" } });
+    expect(await lab.done(keyed(node, "0").buy(1))).toBe(99);
+    await lab.done(keyed(node, "delete").run());
+    await expect(lab.done(keyed(node, "new").buy(0))).rejects.toMatchObject({ code: "no-space" });
+    await lab.clock.advance(71_000);
+    await lab.done(keyed(node, "new").buy(0));
+  });
+
   test("the first key works while a member is down", async () => {
     const { start, startAll, kill, done } = createLab(consensus);
     await startAll();

@@ -3,11 +3,13 @@
  * stores a random text. Depending on the seed, some calls are slow or large, one clock is wrong,
  * nodes restore and take backups, and a deployment adds an action and a property, edits an action,
  * or has a new version with or without a migration. That version is rolled out, or started after all
- * nodes have stopped. Some calls set a timer that fails.
+ * nodes have stopped. Some calls set a timer that fails. Depending on the seed, all nodes repeat
+ * calls that have an idempotency key, and a few calls and timers never return.
  */
+import { isDeepStrictEqual } from "node:util";
 import { ReplicationError } from "@quorate/replication";
 import type { Consensus } from "@quorate/replication/member";
-import type { Replicated, TimerContext } from "@quorate/replication/replicate";
+import { type Replicated, type TimerContext, withIdempotencyKey } from "@quorate/replication/replicate";
 import { replicateWith } from "@quorate/replication/replicate/internal";
 import { type Clock, pause, pick, type Random } from "@quorate/runtime";
 import {
@@ -26,6 +28,7 @@ import { addressOf, withAddresses } from "./address-transport.ts";
 import { blockable } from "./blockable.ts";
 import { DrainWatch } from "./drain-watch.ts";
 import { Hoard, HOARD_ACTIONS, type HoardState } from "./hoard.ts";
+import { KeyedCalls } from "./keyed-calls.ts";
 import { nodesInReach } from "./nodes-in-reach.ts";
 import { withWallTime } from "./with-wall-time.ts";
 
@@ -64,18 +67,22 @@ interface Code {
   readonly refuses: (id: number) => boolean;
   readonly random: Random;
   readonly block: (durationMs: number) => void;
+  readonly hang: (id: number, isTimer: boolean) => void;
 }
 
 interface Weight {
   readonly takesMs?: number;
   readonly fileBytes?: number;
+  /** Whether its timer never returns. */
+  readonly spins?: true;
 }
 
-function actionsOn({ node, version, hasNewAction, refuses, random, block }: Code) {
-  function append(this: TimerContext, state: State, id: number, { takesMs, fileBytes }: Weight) {
+function actionsOn({ node, version, hasNewAction, refuses, random, block, hang }: Code) {
+  function append(this: TimerContext, state: State, id: number, weight: Weight) {
+    const { takesMs, fileBytes, spins } = weight;
     if (takesMs) block(takesMs);
     if (refuses(id)) throw withoutFrames(new RangeError("refused"));
-    if (hasTimer(id)) this.schedule(`${id}`, 0, "fail");
+    if (hasTimer(id)) this.schedule(`${id}`, 0, spins ? "spin" : "fail", id, true);
     if (fileBytes) state.file = new Uint8Array(fileBytes).fill(id);
     const noise = `${node}/${Math.floor(1e6 * random.next())}`;
     state.noise.push(noise);
@@ -93,6 +100,11 @@ function actionsOn({ node, version, hasNewAction, refuses, random, block }: Code
     appendThenThrow(state: State, id: number): number {
       state.ids.push(id);
       throw withoutFrames(new RangeError("planned"));
+    },
+    spin(state: State, id: number, isTimer: boolean): never {
+      state.ids.push(id);
+      hang(id, isTimer);
+      throw withoutFrames(new RangeError("the node is about to be killed"));
     },
     fail(): never {
       throw withoutFrames(new RangeError(`planned on ${node}`));
@@ -125,6 +137,10 @@ function dyingBeforeInstall(consensus: Consensus, dies: () => boolean): Consensu
 
 const CALLERS_PER_NODE = 3;
 const MAX_COMMAND_BYTES = 512 * 1024;
+/** Longer than any slow action. */
+const ACTION_TIMEOUT_MS = 3_500;
+/** The operator kills a node that has been frozen for this long. */
+const LIVENESS_MS = 5_000;
 const HOUR_MS = 3_600_000;
 const MAX_TIME_ERROR_MS = 15_000;
 const CLOCK_PHASE_MS = 7_000;
@@ -139,6 +155,11 @@ class ReplicateRun implements SwarmRun<Instance> {
   readonly #slowRate: number;
   /** The number of calls that may still write more than one entry holds. */
   #largeCalls: number;
+  /** The number of calls and timers that may still be endless. */
+  #endlessCalls: number;
+  /** The node on which each endless call has had more than a trial, without an announcement. */
+  readonly #blockedBy = new Map<number, string>();
+  readonly #keyed: KeyedCalls | undefined;
   readonly #deployment: "none" | "action" | "edit" | "version";
   readonly #migrates: boolean;
   /** Present in the runs whose state reaches its quota. */
@@ -151,8 +172,8 @@ class ReplicateRun implements SwarmRun<Instance> {
   /** Whether each restore with a known outcome succeeded, by path. */
   readonly #restores = new Map<string, boolean>();
   readonly #snapshotAfterBytes: number;
-  /** The result of each acknowledged call, and the version of the caller's code. */
-  readonly #acknowledged = new Map<number, { position: number; noise: string; version: number }>();
+  /** The result of each acknowledged call, and the version of the caller's code unless it has a key. */
+  readonly #acknowledged = new Map<number, { position: number; noise: string; version?: number }>();
   readonly #rejected = new Set<number>();
   /** Whether the next node that is about to install a transfer after a call crashes instead. */
   #killsSender: boolean;
@@ -182,6 +203,9 @@ class ReplicateRun implements SwarmRun<Instance> {
       random.next() < 0.6 && swarm.names.length > 1 ? pick(random, swarm.names) : undefined;
     this.#usesBackups = random.next() < 0.5;
     this.#snapshotAfterBytes = pick(random, [2_000, 50_000]);
+    this.#endlessCalls = pick(random.fork("endless"), [0, 0, 0, 3]);
+    const usesKeys = random.fork("keys").next() < 0.3;
+    this.#keyed = usesKeys ? new KeyedCalls((what) => context.cover(what)) : undefined;
   }
 
   get #version(): number {
@@ -192,7 +216,11 @@ class ReplicateRun implements SwarmRun<Instance> {
     const { name, random, fileSystem } = environment;
     skipPreallocation(fileSystem);
     const ownClock = this.#clockOf(environment);
-    const { clock, consensus, block } = blockable(this.#context, name, ownClock, this.#consensus);
+    const { clock, consensus, block, runWithin, leftMs } = blockable(this.#context, name, ownClock, this.#consensus);
+    const hang = (id: number, isTimer: boolean): void => {
+      this.#checkHang(name, instance, id, isTimer, leftMs());
+      block(2 * LIVENESS_MS);
+    };
     const transport = withAddresses(environment.transport);
     const version = this.#version;
     const isDeployed = this.#isDeployed;
@@ -220,8 +248,11 @@ class ReplicateRun implements SwarmRun<Instance> {
           maxCommandBytes: MAX_COMMAND_BYTES,
         },
         timeoutMs: 4_000,
+        actionTimeoutMs: ACTION_TIMEOUT_MS,
+        // No jump of the clocks may let a key expire.
+        keyRetentionMs: 1e14,
         state: { ...initialState(version), ...(hasNewAction && { newCalls: 0 }) },
-        actions: actionsOn({ node: name, version, hasNewAction, refuses, random, block }),
+        actions: actionsOn({ node: name, version, hasNewAction, refuses, random, block, hang }),
         version,
         migrate: !this.#migrates
           ? undefined
@@ -231,8 +262,9 @@ class ReplicateRun implements SwarmRun<Instance> {
             },
       },
       { clock, random, fileSystem, createTransport: () => transport },
+      { runWithin },
     );
-    const instance = {
+    const instance: Instance = {
       node,
       version,
       isDeployed,
@@ -242,6 +274,19 @@ class ReplicateRun implements SwarmRun<Instance> {
     node.onError((error) => this.#context.world.fail(error));
     this.#use(instance, environment).catch((error: unknown) => this.#context.world.fail(error));
     return instance;
+  }
+
+  /** Called by an endless action, with the time until it is interrupted. */
+  #checkHang(name: string, instance: Instance, id: number, isTimer: boolean, leftMs: number): void {
+    const { world } = this.#context;
+    if (leftMs < 1_000) return this.#context.cover("interrupted trials");
+    const announcement = `${addressOf(name)} is running the slow action`;
+    const isAnnounced = instance.node.explain().some((line) => line.includes(announcement));
+    if (!isAnnounced && (isTimer || this.#blockedBy.getOrInsert(id, name) !== name))
+      world.fail(new Error(`the endless call ${id} can block more nodes than ${name}`));
+    this.#context.cover(leftMs === Infinity ? "frozen nodes" : "actions at their limit");
+    const kill = (): void => this.#context.replace(name, (now) => now === instance);
+    if (leftMs === Infinity) world.clock.setTimer(LIVENESS_MS, kill);
   }
 
   /** The operator: deploys new code at some point. */
@@ -349,7 +394,8 @@ class ReplicateRun implements SwarmRun<Instance> {
     const states = nodesInReach(this.#context, core, this.leader()).map(({ instance }) =>
       instance?.isDeployed === this.#isDeployed &&
       instance.node.health().isCaughtUp &&
-      instance.node.status().isReady
+      instance.node.status().isReady &&
+      instance.node.metrics().timers === 0
         ? instance.node.readLocal(({ file, ...rest }) => JSON.stringify([rest, file.at(-1)]))
         : undefined,
     );
@@ -375,7 +421,7 @@ class ReplicateRun implements SwarmRun<Instance> {
     const rejected = ids.find((id) => this.#rejected.has(id));
     if (rejected) throw new Error(`call ${rejected} was rejected and applied`);
     for (const [id, { position, version, noise: returned }] of this.#acknowledged) {
-      if (versions[position] !== version && ids[position] === id) {
+      if (version !== undefined && versions[position] !== version && ids[position] === id) {
         throw new Error(`call ${id} of version ${version} has the effect of another version`);
       }
       if (ids[position] !== id) throw new Error(`call ${id} is not at position ${position}`);
@@ -456,7 +502,9 @@ class ReplicateRun implements SwarmRun<Instance> {
         else if (choice < 0.4) await this.#read(instance);
         else if (choice < 0.42 && this.#usesBackups) await this.#backup(instance, environment);
         else if (choice < 0.44) await this.#rerunTimer(instance);
-        else await this.#append(instance, id, choice > 0.8, this.#weight(random));
+        else if (choice < 0.46 && this.#takesEndless()) await node.actions.spin(id, false);
+        else if (choice < 0.65 && this.#keyed) await this.#appendWithKey(instance, id, random);
+        else await this.#append(instance, id, choice > 0.8, this.#weight(random, id));
         this.#context.operations++;
       } catch (error) {
         // Another node's code may throw where this node's does not, and the class is then unknown.
@@ -464,12 +512,27 @@ class ReplicateRun implements SwarmRun<Instance> {
         if (!(error instanceof ReplicationError || isRefusal)) throw error;
         const isUnknown = error instanceof ReplicationError && error.code === "outcome-unknown";
         if (isUnknown) this.#context.cover("unknown outcomes");
-        else this.#rejected.add(id);
+        // Another caller may repeat a call that has a key.
+        else if (!this.#keyed?.has(id)) this.#rejected.add(id);
       }
     }
   }
 
-  #weight(random: Random): Weight {
+  #takesEndless(): boolean {
+    return this.#acknowledged.size > 20 && this.#endlessCalls-- > 0;
+  }
+
+  #appendWithKey({ node }: Instance, newId: number, random: Random): Promise<void> {
+    return this.#keyed!.call(random, newId, async (keyId, id) => {
+      const result = await withIdempotencyKey(node, `${keyId}`).actions.append(id, {});
+      this.#acknowledged.set(id, result);
+      this.#acknowledgedLength = Math.max(this.#acknowledgedLength, result.position + 1);
+      return result;
+    });
+  }
+
+  #weight(random: Random, id: number): Weight {
+    if (id % 64 === 0 && this.#takesEndless()) return { spins: true };
     const choice = random.next();
     if (choice < this.#slowRate) return { takesMs: pick(random, [200, 1_500, 3_000]) };
     if (choice < 0.98 || this.#largeCalls-- <= 0) return {};
@@ -497,7 +560,8 @@ class ReplicateRun implements SwarmRun<Instance> {
   }
 
   async #rerunTimer({ node, drain }: Instance): Promise<void> {
-    const [timer] = await drain.watch(node.timers.list({ failed: true }));
+    const failed = await drain.watch(node.timers.list({ failed: true }));
+    const timer = failed.find(({ action }) => action !== "spin");
     if (timer && (await node.timers.rerun(timer.name))) this.#context.cover("reruns");
   }
 
@@ -520,12 +584,18 @@ class ReplicateRun implements SwarmRun<Instance> {
   async #backup({ node, version, drain }: Instance, environment: NodeEnvironment): Promise<void> {
     const path = `/backups/${++this.#lastId}`;
     const expected = this.#acknowledgedLength;
+    const keyed = this.#keyed?.acknowledged.at(-1);
     await drain.watch(node.backup(path));
     await using copy = await this.#startAlone(environment, version);
     await copy.restore(path);
     const length = copy.readLocal((state) => state.ids.length);
     if (length < expected)
       throw new Error(`a backup has ${length} of ${expected} acknowledged IDs`);
+    if (keyed) {
+      const [id, result] = keyed;
+      const repeated = await withIdempotencyKey(copy, `${id}`).actions.append(id, {});
+      if (!isDeepStrictEqual(repeated, result)) throw new Error(`a backup lacks the key ${id}`);
+    }
     this.#context.cover("backups");
   }
 
@@ -534,9 +604,10 @@ class ReplicateRun implements SwarmRun<Instance> {
     { clock, random, fileSystem }: NodeEnvironment,
     version: number,
     origin?: string,
-  ): Promise<Replicated<State, object>> {
+  ): Promise<Replicated<State, { append(state: State, id: number, weight: Weight): void }>> {
     const directory = `/alone/${++this.#lastId}`;
-    const options = { directory, state: initialState(version, origin), actions: {}, version };
+    const actions = { append(_state: State, _id: number, _weight: Weight): void {} };
+    const options = { directory, state: initialState(version, origin), actions, version };
     const network = createMemoryNetwork({}, { clock, random });
     const createTransport = (address: string): Transport => network.transport(address);
     return replicateWith(this.#consensus, options, { clock, random, fileSystem, createTransport });
@@ -555,6 +626,11 @@ export function replicateTarget(name: string, consensus: Consensus): SimulationT
     coverage: [
       "unknown outcomes",
       "slow actions",
+      "interrupted trials",
+      "actions at their limit",
+      "frozen nodes",
+      "repeated keys",
+      "reused keys",
       "migrations",
       "writes in pieces",
       "senders killed before the installation",

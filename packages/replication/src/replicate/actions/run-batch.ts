@@ -37,11 +37,11 @@ export interface RoundScope {
   allowance?: Allowance | undefined;
 }
 
-interface BatchRules extends Partial<Pick<BatchScope, "begin" | "keepResult" | "isUnpredictable">> {
+export interface BatchRules extends Partial<Pick<BatchScope, "begin" | "keepResult" | "isUnpredictable" | "judge">> {
   /** Runs all calls, whatever they write. */
   readonly isUnlimited?: true;
   /** Asked after each call. */
-  readonly endsEarly?: () => boolean;
+  readonly endsEarly?: (() => boolean) | undefined;
   readonly onResult?: (call: Call, result: CallResult) => void;
 }
 
@@ -90,6 +90,7 @@ export function runBatch(
     begin,
     keepResult,
     isUnpredictable,
+    judge: rules.judge,
   };
   const outcomes = new Uint8Array(calls.length);
   const changedBy = new Set<string>();

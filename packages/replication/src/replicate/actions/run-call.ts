@@ -23,6 +23,9 @@ import {
 } from "../timers/timers.ts";
 import type { Allowance } from "./allowance.ts";
 
+/** Whether a call runs, is rejected with an error, or, only for a timer, stays pending. */
+export type Verdict = undefined | ReplicationError | "skip";
+
 /** What the calls of one batch run on. */
 export interface BatchScope {
   readonly program: Program;
@@ -34,12 +37,14 @@ export interface BatchScope {
   readonly begin: () => Transaction;
   /** Takes random values from the operating system, instead of deriving them from the call's ID. */
   readonly isUnpredictable?: boolean | undefined;
+  /** Called before each call that would run its action. */
+  readonly judge?: ((position: number, timer: ScheduledCall | undefined) => Verdict) | undefined;
   /** Same as the parameter of `runAction`. */
   readonly keepResult?: ((copy: unknown) => unknown) | undefined;
 }
 
 export interface CallResult extends ActionResult {
-  /** False for a timer that cannot fire, and for a call whose idempotency key is in use. */
+  /** False for a timer that cannot fire, a call whose idempotency key is in use, and one with a verdict. */
   readonly hasRun: boolean;
   readonly timers?: readonly TimerWrite[] | undefined;
   readonly events?: readonly EmittedEvent[] | undefined;
@@ -55,16 +60,23 @@ interface ContextEffects {
 
 const SKIPPED: CallResult = { threw: false, value: undefined, hasWrites: false, hasRun: false };
 
+/** The result of a call whose action has not run. */
+export function rejected(error: unknown): CallResult {
+  return { threw: true, value: error, hasWrites: false, hasRun: false };
+}
+
 /** Runs call number `position` of a batch. A timer whose action throws becomes a failed timer. */
 export function runCall(scope: BatchScope, position: number): CallResult {
   const call = scope.batch.calls[position]!;
-  if (call[2] === undefined) return run(scope, position, call[1]);
-  const timer = timerOf(scope, call);
-  if (!timer) return SKIPPED;
+  const timer = call[2] === undefined ? undefined : timerOf(scope, call);
+  if (call[2] !== undefined && !timer) return SKIPPED;
+  const verdict = scope.judge?.(position, timer);
+  if (verdict === "skip") return SKIPPED;
+  if (!timer) return verdict ? rejected(verdict) : run(scope, position, call[1]);
   const fired = { kind: "fire", name: timer.name } as const;
   scope.timers.apply(fired);
   // The action may change its arguments, which still belong to the stored timer.
-  const result = run(scope, position, new ValueCopier().copy(timer.args, "the arguments"), timer);
+  const result = verdict ? rejected(verdict) : run(scope, position, new ValueCopier().copy(timer.args, "the arguments"), timer);
   if (!result.threw) return { ...result, timers: [fired, ...(result.timers ?? [])] };
   const error = describeThrown(result.value);
   const failed = { kind: "fail", timer, atMs: scope.timeMs, error } as const;

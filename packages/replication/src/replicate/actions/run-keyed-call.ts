@@ -6,7 +6,7 @@ import { fingerprintOf } from "../keys/fingerprint.ts";
 import { bytesOfKey, type StoredKey, type StoredKeys } from "../keys/stored-keys.ts";
 import { decodeValue } from "../state/state-codec.ts";
 import type { Size } from "../state/state-size.ts";
-import { type BatchScope, type CallResult, runCall } from "./run-call.ts";
+import { type BatchScope, type CallResult, rejected, runCall } from "./run-call.ts";
 
 /** The keys that the calls of one round see. */
 export interface RoundKeys {
@@ -62,8 +62,4 @@ function repeat({ keepResult }: BatchScope, { result }: StoredKey): CallResult {
   } catch (error) {
     return rejected(error);
   }
-}
-
-function rejected(error: unknown): CallResult {
-  return { threw: true, value: error, hasWrites: false, hasRun: false };
 }

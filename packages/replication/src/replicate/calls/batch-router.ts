@@ -19,8 +19,9 @@ interface Parts {
   readonly clock: Clock;
 }
 
-/** The request is `mayBeSlow` as a byte, and a batch. The response is an index into `OUTCOMES`. */
+/** The request is an `ATTEMPT` as a byte, and a batch. The response is an index into `OUTCOMES`. */
 const PROTOCOL = "quorate.replicate/run";
+const ATTEMPT = { first: 0, mayBeSlow: 1, repeat: 2 };
 const OUTCOMES: readonly RunOutcome[] = ["applied", "refused", "declined", "unknown"];
 /** After the leader has declined one of its batches, a node runs its own for this long. */
 const DECLINED_MS = 1_000;
@@ -81,7 +82,7 @@ export class BatchRouter {
 
   async #forward(
     leader: string,
-    { bytes }: Submission,
+    { bytes, isRepeat }: Submission,
     { timeoutMs, signal, mayBeSlow }: Attempt,
   ): Promise<RunOutcome | "unsent"> {
     const request = new AbortController();
@@ -89,7 +90,8 @@ export class BatchRouter {
     this.#requests.set(request, leader);
     signal?.addEventListener("abort", abort);
     try {
-      const message = Buffer.concat([Uint8Array.of(Number(mayBeSlow)), bytes]);
+      const kind = mayBeSlow ? "mayBeSlow" : isRepeat ? "repeat" : "first";
+      const message = Buffer.concat([Uint8Array.of(ATTEMPT[kind]), bytes]);
       const options = { timeoutMs: Math.max(1, timeoutMs), signal: request.signal };
       const [index] = await this.#parts.transport.request(leader, PROTOCOL, message, options);
       return OUTCOMES[index!] ?? "unknown";
@@ -112,7 +114,8 @@ export class BatchRouter {
       ([name]) => program.actions.has(name) || TIMER_COMMANDS.has(name),
     );
     if (batch.version !== program.version || !isKnown) return "refused";
-    const attempt = { timeoutMs: Infinity, signal, mayBeSlow: request[0] === 1 };
-    return runner.run(new Submission(batch, { bytes }), attempt);
+    const attempt = { timeoutMs: Infinity, signal, mayBeSlow: request[0] === ATTEMPT.mayBeSlow };
+    const isRepeat = request[0] !== ATTEMPT.first;
+    return runner.run(new Submission(batch, { bytes, isRepeat }), attempt);
   }
 }

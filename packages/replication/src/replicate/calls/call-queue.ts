@@ -1,6 +1,7 @@
 import { type Clock, pause } from "@quorate/runtime";
 import { markNotApplied } from "@quorate/runtime/errors/internal";
 import { DurationHistogram } from "@quorate/runtime/metrics/internal";
+import { describeValue } from "@quorate/runtime/options/internal";
 import type { OperationDetails, WritePhases } from "@quorate/runtime/tracing";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { WriteTiming } from "../../driver/write/write-timing.ts";
@@ -36,6 +37,8 @@ interface PendingCall {
   readonly reject: (error: unknown) => void;
   readonly timing: WriteTiming | undefined;
   isSettled: boolean;
+  /** Same as in `Submission`, for a call that an earlier batch has left over. */
+  readonly isRepeat?: boolean;
 }
 
 /** A batch that is on its way. */
@@ -251,7 +254,7 @@ export class CallQueue {
     const header = { caller, sequence: ++this.#sequence, version, timeMs: peers.timeMs };
     const submission = new Submission(
       { kind: "batch", ...header, calls: calls.map(({ call }) => call) },
-      { isOwn: true },
+      { isOwn: true, isRepeat: calls.some(({ isRepeat }) => isRepeat) },
     );
     const { length } = submission.bytes;
     if (length > sizeLimit.bytes) {
@@ -270,7 +273,8 @@ export class CallQueue {
     if (sent === calls.length) return;
     // A run may have changed the arguments.
     const unchanged = submission.take().calls;
-    const unsent = calls.map((pending, at) => ({ ...pending, call: unchanged[at]! })).slice(sent);
+    const { isRepeat } = submission;
+    const unsent = calls.map((pending, at) => ({ ...pending, call: unchanged[at]!, isRepeat })).slice(sent);
     this.#waiting = [...unsent.filter(({ isSettled }) => !isSettled), ...this.#waiting];
     if (sent === 0) await pause(clock, RETRY_MS);
   }
@@ -284,6 +288,7 @@ export class CallQueue {
     const timeoutMs = Math.min(attemptMs, deadlineOf(oldest, submission) - startedMs);
     const outcome = await router.submit(submission, { timeoutMs, mayBeSlow });
     const wasSilent = outcome === "unknown" && clock.now() - startedMs >= SLOW_ATTEMPT_MS;
+    submission.isRepeat ||= outcome === "unknown";
     inFlight.mayBeSlow ||= wasSilent || submission.wasSlow;
     return outcome;
   }
@@ -306,18 +311,18 @@ export class CallQueue {
     const { caller, replica, readiness, clock } = this.#parts;
     // A snapshot covered the batch.
     const isLost = replica.lastSequenceOf(caller) >= this.#sequence;
-    let error: ReplicationError | undefined;
+    const errors = new Map<string, ReplicationError>();
     for (const pending of calls) {
       if (pending.isSettled) continue;
       const hasTime = clock.now() < deadlineOf(pending, submission);
       if (!isLost && !readiness.isHopeless && hasTime) return pending;
-      error ??= this.#errorInFlight(isLost);
+      const error = errors.getOrInsertComputed(pending.call[0], (action) => this.#errorInFlight(action, isLost));
       this.#fail(pending, error);
     }
     return undefined;
   }
 
-  #errorInFlight(isLost: boolean): ReplicationError {
+  #errorInFlight(action: string, isLost: boolean): ReplicationError {
     const { version, replica, readiness } = this.#parts;
     if (isLost) {
       const message =
@@ -329,7 +334,7 @@ export class CallQueue {
     const reason = readiness.describe();
     return new ReplicationError(
       "outcome-unknown",
-      `the action may or may not be applied: ${reason}`,
+      `the action ${describeValue(action)} may or may not be applied: ${reason}`,
     );
   }
 

@@ -5,6 +5,7 @@ import type { ReplicatedLog } from "../../replicated-log.ts";
 import type { Peers } from "../readiness/peers.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { SlowCalls } from "../rounds/slow-calls.ts";
 import { describeOrphan, type ScheduledCall } from "../timers/timers.ts";
 import type { CallQueue } from "./call-queue.ts";
 
@@ -13,6 +14,7 @@ interface Parts {
   readonly calls: CallQueue;
   readonly peers: Peers;
   readonly readiness: Readiness;
+  readonly slowCalls: SlowCalls;
   readonly clock: Clock;
 }
 
@@ -41,6 +43,7 @@ export class TimerFiring {
     const { log, readiness, peers, clock } = this.#parts;
     const { timers } = log.machine;
     if (this.#isFiring || timers.size === 0 || !readiness.isReady) return;
+    if (this.#parts.slowCalls.isTimerRunning) return;
     // An orphan is a timer whose action this node's code does not have.
     const { orphan } = timers;
     if (orphan && orphan.atMs <= peers.timeMs && this.#mayWarnOf(orphan)) {

@@ -1,6 +1,7 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { type Cancellation, renewed, sharedSignal } from "@quorate/runtime/internal";
 import { DurationHistogram } from "@quorate/runtime/metrics/internal";
+import { describeValue } from "@quorate/runtime/options/internal";
 import { OperationChannel, outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { TraceHeaders } from "@quorate/runtime/tracing";
 import { WriteTiming } from "../../driver/write/write-timing.ts";
@@ -51,6 +52,8 @@ class Pending {
   onAbort!: () => void;
   /** Whether an attempt may have reached the log. A failure is then `outcome-unknown`. */
   mayBeApplied = false;
+  /** Whether an attempt without a result may be blocking a node, even if it cannot be applied. */
+  isRepeat = false;
   /** Cancels the requests of a query. */
   requests: AbortController | undefined;
   trace: CallTrace | undefined;
@@ -232,7 +235,9 @@ export class ClientCalls {
     const { caller, link, timeoutMs, clock } = this.#parts;
     const calls = batch.map(({ call }) => call);
     const message = { kind: "calls", caller, sequence: ++this.#sequence, calls } as const;
-    let request = encode(message);
+    const isRepeat = batch.some((pending) => pending.isRepeat);
+    let request = encode(isRepeat ? { ...message, isRepeat } : message);
+    let mayBeSlow = false;
     const traces = CALLS.hasSubscribers ? endQueueing(batch) : undefined;
     let mayBeApplied = false;
     for (const pending of batch) pending.mayBeApplied = true;
@@ -249,8 +254,11 @@ export class ClientCalls {
       }
       mayBeApplied ||= reply.kind === "retry" && reply.mayBeApplied;
       if (!mayBeApplied) for (const pending of batch) pending.mayBeApplied = false;
-      else if (clock.now() - sentMs >= SLOW_ATTEMPT_MS)
-        request = encode({ ...message, mayBeSlow: true });
+      else {
+        for (const pending of batch) pending.isRepeat = true;
+        mayBeSlow ||= clock.now() - sentMs >= SLOW_ATTEMPT_MS;
+        request = encode({ ...message, isRepeat: true, ...(mayBeSlow && { mayBeSlow }) });
+      }
       // A rejection says nothing about an earlier attempt, which another node may have accepted.
       if (!mayBeApplied && reply.kind === "rejected") {
         const rejected = batch.filter(({ call }) =>
@@ -278,7 +286,7 @@ export class ClientCalls {
       pending.mayBeApplied
         ? new ReplicationError(
             "outcome-unknown",
-            `the action may or may not be applied: ${message}`,
+            `the action ${describeValue(pending.call[0])} may or may not be applied: ${message}`,
           )
         : new ReplicationError(code === "outcome-unknown" ? "unavailable" : code, message),
     );

@@ -7,8 +7,10 @@ import { wasNotSent } from "@quorate/transport/internal";
 import type { MemberList } from "../../member/member-list.ts";
 import {
   CLIENT_PROTOCOL,
+  encode,
   EVENTS_PROTOCOL,
   type Problem,
+  type QueryRequest,
   type Reply,
 } from "../protocol/client-protocol.ts";
 import { decodeValue } from "../state/state-codec.ts";
@@ -120,6 +122,10 @@ export class NodeLink {
     // The nodes that have an open request. Each gets at most one at a time.
     const asked = new Set<string>();
     let hasEnded = false;
+    let next = request;
+    const markAsRepeat = (): void => {
+      if (next === request) next = encode({ ...(decodeValue(request) as QueryRequest), isRepeat: true });
+    };
     const isOver = (): boolean => hasEnded || signal.aborted;
     for (const wait = this.retries(); !isOver(); await wait()) {
       const all = this.#members.addresses;
@@ -129,16 +135,19 @@ export class NodeLink {
       const node = this.#currentNode();
       if (asked.has(node)) continue;
       asked.add(node);
-      await new Promise<void>((next) => {
+      await new Promise<void>((proceed) => {
         const onSilence = (error: Error): void => {
           this.#record(node, replyFor(error));
-          next();
+          markAsRepeat();
+          proceed();
         };
         const options = { maxTimeoutMs: Infinity, signal, onSilence };
-        void this.#sendTo(node, request, options).then((reply) => {
+        void this.#sendTo(node, next, options).then((reply) => {
+          // The query may have exhausted the node's memory.
+          if (reply.kind === "retry" && reply.mayBeApplied) markAsRepeat();
           asked.delete(node);
           hasEnded = onReply(reply, asked.size > 0, node) === true;
-          next();
+          proceed();
         });
       });
       if (isOver()) return;

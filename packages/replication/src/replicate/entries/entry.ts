@@ -88,6 +88,25 @@ export interface RanBatch {
   readonly run?: number;
 }
 
+/**
+ * The latest run of a slow call with the full time limit. The log records one at a time, and only
+ * liveness depends on it.
+ */
+export interface LongRun {
+  /** Identifies the call or the timer. */
+  readonly subject: string;
+  readonly action: string;
+  readonly isTimer: boolean;
+  readonly by: string;
+  readonly isRunning: boolean;
+  /** The number of consecutive long runs of the subject that have not returned, this one included. */
+  readonly unfinished: number;
+  /** The duration of its last run that has returned, or 0. */
+  readonly tookMs: number;
+  /** Replicas ignore this record if they have one from a later log index. */
+  readonly after: number;
+}
+
 /** The effects of some batches on the state of revision `base`. Replicas with another revision skip it. */
 export interface Round {
   readonly kind: "round";
@@ -97,6 +116,10 @@ export interface Round {
   /** With `events`, the `codeDigest` of its batches. Release 0.3.0 writes none. */
   readonly code?: number;
   readonly batches: readonly RanBatch[];
+  /** The end of a long run. Replicas record it even if they skip the round. */
+  readonly longRun?: LongRun | undefined;
+  /** Whether it rejects the subject of the log's long run, whose count then starts again. */
+  readonly hasRejected?: true | undefined;
 }
 
 /**
@@ -108,6 +131,8 @@ export interface Hold {
   readonly by: string;
   readonly forMs: number;
   readonly replaces: number | undefined;
+  /** Announces a long run. */
+  readonly longRun?: LongRun | undefined;
 }
 
 /** Adds those properties to a state of this version that no node has declared before. */

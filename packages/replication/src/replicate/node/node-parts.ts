@@ -23,6 +23,8 @@ import { StateQuota } from "../readiness/state-quota.ts";
 import { Replica } from "../replica/replica.ts";
 import { EntryWriter } from "../rounds/entry-writer.ts";
 import { Runner } from "../rounds/runner.ts";
+import { SlowCalls } from "../rounds/slow-calls.ts";
+import { type RunWithin, Watchdog } from "../rounds/watchdog.ts";
 import { ClientResults } from "../server/client-results.ts";
 import { type ClientLimits, ClientServer } from "../server/client-server.ts";
 import { TopicFeed } from "../topics/topic-feed.ts";
@@ -36,6 +38,8 @@ import { Upkeep } from "./upkeep.ts";
 export interface Settings {
   readonly program: Program;
   readonly timeoutMs: number;
+  readonly actionTimeoutMs: number;
+  readonly runWithin: RunWithin | undefined;
   readonly maxCommandBytes: number;
   readonly quotaBytes: number | undefined;
   /** Undefined if the node serves no clients. */
@@ -75,6 +79,7 @@ export interface NodeParts extends EarlyParts {
   readonly quota: StateQuota;
   readonly reads: Reads;
   readonly runner: Runner;
+  readonly slowCalls: SlowCalls;
   readonly router: BatchRouter;
   readonly calls: CallQueue;
   readonly firing: TimerFiring;
@@ -141,7 +146,9 @@ export function createNodeParts(
   });
   const peers = new Peers({ ...base, backupProfile, ownQuotaBytes: () => quota.ownBytes });
   const readiness = new Readiness({ ...base, peers, explainMember: () => member.explain() });
-  const shared = { ...base, peers, readiness, quota };
+  const watchdog = new Watchdog(settings);
+  const slowCalls = new SlowCalls({ ...base, peers, watchdog });
+  const shared = { ...base, peers, readiness, quota, watchdog, slowCalls };
 
   const reads = new Reads(shared);
   const writer = new EntryWriter(shared);
@@ -168,6 +175,7 @@ export function createNodeParts(
     quota,
     reads,
     runner,
+    slowCalls,
     router,
     calls,
     firing,

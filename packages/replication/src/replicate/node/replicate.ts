@@ -24,6 +24,7 @@ import {
   type StateOf,
   toProgram,
 } from "../definition/definition.ts";
+import type { RunWithin } from "../rounds/watchdog.ts";
 import { CLIENT_LIMITS_RULE, type ClientLimits } from "../server/client-server.ts";
 import { PART_BYTES } from "../transfer/state-sender.ts";
 import { ReplicatedNode } from "./replicated-node.ts";
@@ -37,6 +38,13 @@ export interface ReplicateOptions<
   extends Definition<State, A>, MemberOptions<Address> {
   /** Time after which a call or a read times out, in milliseconds. @default 10_000 */
   readonly timeoutMs?: number | undefined;
+  /**
+   * Time after which a running action, or a client's query, is interrupted, in milliseconds. It does
+   * not apply to `migrate`. With Infinity, nothing is interrupted. Give every node the same value.
+   *
+   * @default 60_000
+   */
+  readonly actionTimeoutMs?: number | undefined;
   /**
    * Size in bytes beyond which calls cannot grow the state. The lowest of all members applies.
    *
@@ -83,6 +91,7 @@ const RULES: OptionRules<ReplicateOptions<object, Actions<object>> & EventsOptio
   ...MEMBER_OPTION_RULES,
   ...DEFINITION_RULES,
   timeoutMs: is.number({ min: 1, max: 2 ** 31 - 1 }),
+  actionTimeoutMs: is.either(is.number({ min: 1, max: 2 ** 31 - 1 }), is.oneOf(Infinity)),
   serveClients: { ...CLIENT_LIMITS_RULE, ...is.either(is.boolean, CLIENT_LIMITS_RULE) },
   quotaBytes: is.integer({ min: 1 }),
   readLocalBeforeReady: is.boolean,
@@ -96,8 +105,8 @@ const MIN_COMMAND_BYTES = 2 * PART_BYTES;
  * Starts a node of a replicated state on the given algorithm. Applications call `replicate` of
  * `@quorate/raft` or `@quorate/paxos` instead.
  *
- * @param testCluster Set for the nodes of a test cluster. They share one clock, and write backups to
- * another file system than their data.
+ * @param testing `backupFileSystem` is set for the nodes of a test cluster. They share one clock, and
+ * write backups to another file system than their data. `runWithin` is set in a simulation.
  */
 export async function replicateWith<
   State extends object,
@@ -107,7 +116,7 @@ export async function replicateWith<
   consensus: Consensus,
   options: ReplicateOptions<State, A> & { readonly queries?: Q | undefined },
   dependencies?: MemberDependencies,
-  testCluster?: { readonly backupFileSystem: FileSystem },
+  testing?: { readonly backupFileSystem?: FileSystem; readonly runWithin?: RunWithin },
 ): Promise<Replicated<State, A, Q>> {
   const [checked, injected] = validate.withDependencies(
     "replicate",
@@ -122,6 +131,7 @@ export async function replicateWith<
   const {
     keyRetentionMs,
     timeoutMs = 10_000,
+    actionTimeoutMs = 60_000,
     serveClients = false,
     quotaBytes,
     readLocalBeforeReady = false,
@@ -153,6 +163,8 @@ export async function replicateWith<
   const settings = {
     program,
     timeoutMs,
+    actionTimeoutMs,
+    runWithin: testing?.runWithin,
     maxCommandBytes,
     quotaBytes,
     clientLimits,
@@ -163,8 +175,8 @@ export async function replicateWith<
     restoreFrom,
     clock,
     random,
-    isClockShared: testCluster !== undefined,
-    fileSystem: testCluster?.backupFileSystem ?? fileSystem,
+    isClockShared: testing?.backupFileSystem !== undefined,
+    fileSystem: testing?.backupFileSystem ?? fileSystem,
   };
   return outsideTraces(() =>
     ReplicatedNode.start<StateOf<State>, A, Q & QueriesOf<State>>(settings, async (machine) => {

@@ -250,6 +250,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
       ...this.#readiness.explain(),
       ...this.#parts.peers.explain(),
       ...this.#parts.quota.explain(),
+      ...this.#parts.slowCalls.explain(),
       ...this.#replica.timers.explain(),
       ...(this.#parts.backups?.explain() ?? []),
     ];

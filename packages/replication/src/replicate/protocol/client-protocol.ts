@@ -29,6 +29,8 @@ export interface CallsRequest {
   readonly calls: readonly Call[];
   /** Same as in `Attempt`. */
   readonly mayBeSlow?: true;
+  /** Same as in `Submission`. Release 0.3.0 sends only `mayBeSlow`, which implies it. */
+  readonly isRepeat?: true;
 }
 
 export interface QueryRequest {
@@ -36,6 +38,8 @@ export interface QueryRequest {
   readonly kind: "query" | "indexed-query";
   readonly query: string;
   readonly args: readonly unknown[];
+  /** Whether the query may be blocking another node. */
+  readonly isRepeat?: true;
 }
 
 /** Waits for the actions after the cursor. */

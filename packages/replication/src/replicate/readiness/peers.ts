@@ -75,6 +75,8 @@ export class Peers {
   readonly #migrationMs = new Map<string, number>();
   /** The `storesKeys` of each member. Retained while it is silent, as it is during its upgrade. */
   readonly #storesKeys = new Map<string, boolean>();
+  /** The last contact with each member. Retained while it is silent. */
+  readonly #contactMs = new Map<string, number>();
   readonly #startedMs: number;
   #ownMigrationMs = 0;
   #hasResponse = false;
@@ -123,6 +125,14 @@ export class Peers {
 
   get silent(): string[] {
     return this.#others.filter((node) => !this.#peers.has(node));
+  }
+
+  /** Returns a member whose last contact, or else this node's start, lies between these times. */
+  silentBetween(fromMs: number, untilMs: number): string | undefined {
+    return this.#others.find((node) => {
+      const contactMs = this.#contactMs.get(node);
+      return (contactMs ?? this.#startedMs) > fromMs && (contactMs ?? -Infinity) < untilMs;
+    });
   }
 
   /**
@@ -262,6 +272,7 @@ export class Peers {
     const { version, logsWrites, hasDoubt, migrationMs, backups } = profile;
     const lastContactMs = this.#parts.clock.now();
     this.#migrationMs.set(node, migrationMs);
+    this.#contactMs.set(node, lastContactMs);
     this.#storesKeys.set(node, profile.storesKeys === true);
     this.quotas.set(node, profile.quotaBytes ?? Infinity);
     this.#peers.set(node, { version, logsWrites, hasDoubt, backups, offset, lastContactMs });
@@ -274,6 +285,7 @@ export class Peers {
       this.#migrationMs.delete(node);
       this.#storesKeys.delete(node);
       this.quotas.delete(node);
+      this.#contactMs.delete(node);
     }
     for (const [node, { lastContactMs }] of this.#peers) {
       if (this.#parts.clock.now() - lastContactMs > SILENCE_MS) this.#peers.delete(node);

@@ -1,5 +1,5 @@
 import type { Shape } from "../definition/shape.ts";
-import type { Hold, RanBatch } from "../entries/entry.ts";
+import type { Hold, LongRun, RanBatch } from "../entries/entry.ts";
 
 /** A replica's bookkeeping. Snapshots store it, so a field that was added later is optional. */
 export interface Progress {
@@ -17,6 +17,7 @@ export interface Progress {
   /** The last applied sequence number of each caller, least recently active first. */
   readonly sequences: Map<string, number>;
   hold?: (Pick<Hold, "by" | "forMs"> & { readonly index: number }) | undefined;
+  longRun?: LongRun & { readonly index: number };
   /** The pieces of a divided entry that have arrived. */
   pieces?: { readonly id: string; readonly bytes: Uint8Array[] } | undefined;
   isRestored?: boolean;
@@ -53,6 +54,17 @@ export function recordBatch(
   else if (progress.timerSequences) delete progress.timerSequences;
   progress.timeMs = timeMs;
   if (changedBy.length > 0 || keys?.length) progress.lastChange = `${caller}#${sequence}`;
+}
+
+export function recordLongRun(progress: Progress, run: LongRun | undefined): void {
+  if (run && (progress.longRun?.index ?? 0) <= run.after)
+    progress.longRun = { ...run, index: progress.index };
+}
+
+/** Ends the long run whose subject a round has rejected. A timer can then be run again. */
+export function resetLongRun(progress: Progress): void {
+  const { longRun, index } = progress;
+  if (longRun) progress.longRun = { ...longRun, isRunning: false, unfinished: 0, index };
 }
 
 /** Whether a call other than a timer's has made a change, or a backup restored. */

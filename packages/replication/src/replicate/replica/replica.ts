@@ -41,7 +41,7 @@ import { applyWrites } from "../state/write-decoder.ts";
 import { type ScheduledCall, Timers } from "../timers/timers.ts";
 import { undeclaredIn } from "./declared-properties.ts";
 import type { Lineage, VersionedState } from "./migration.ts";
-import { isUsed, type Progress, recordBatch } from "./progress.ts";
+import { isUsed, type Progress, recordBatch, recordLongRun, resetLongRun } from "./progress.ts";
 import { decodeImage, encodeImage, type StateImage } from "./state-image.ts";
 import { type Received, type Transfer, TransferReceiver } from "./transfer-receiver.ts";
 
@@ -130,6 +130,10 @@ export class Replica implements StateMachine {
     return this.#progress.hold;
   }
 
+  get longRun(): Progress["longRun"] {
+    return this.#progress.longRun;
+  }
+
   get version(): number {
     return this.#progress.version;
   }
@@ -199,6 +203,11 @@ export class Replica implements StateMachine {
 
   lastSequenceOf(caller: string): number {
     return this.#progress.sequences.get(caller) ?? 0;
+  }
+
+  /** Repairs the indexes of the timers, after a change to them was interrupted and undone. */
+  rebuildTimers(): void {
+    this.#timers = new Timers(this.#program, this.#timers.all());
   }
 
   freeze(): FrozenReplica {
@@ -308,10 +317,11 @@ export class Replica implements StateMachine {
     progress.hold = progress.pieces = undefined;
   }
 
-  #applyHold({ by, forMs, replaces }: Hold): void {
+  #applyHold({ by, forMs, replaces, longRun }: Hold): void {
     if (this.hold && this.hold.index !== replaces) return;
     this.#revise();
     this.#progress.hold = { by, forMs, index: this.index };
+    recordLongRun(this.#progress, longRun);
   }
 
   #applyPiece({ id, piece, pieces, bytes }: Piece): void {
@@ -324,9 +334,11 @@ export class Replica implements StateMachine {
     this.#applyEntry(decodeEntry(Buffer.concat(received.bytes)));
   }
 
-  #applyRound({ base, hasEvents, code, batches }: Round): void {
+  #applyRound({ base, hasEvents, code, batches, longRun, hasRejected }: Round): void {
+    recordLongRun(this.#progress, longRun);
     if (base !== this.revision || this.transfer) return;
     this.#revise();
+    if (hasRejected) resetLongRun(this.#progress);
     const observers = this.#observers;
     const { index } = this;
     const wantsActions = observers.some((observer) => observer.wantsActions?.());

@@ -2,12 +2,13 @@ import { type Clock, pause } from "@quorate/runtime";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { ReplicatedLog } from "../../replicated-log.ts";
 import type { Program } from "../definition/definition.ts";
-import type { Round } from "../entries/entry.ts";
+import type { LongRun, Round } from "../entries/entry.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import type { StateQuota } from "../readiness/state-quota.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { EntryWriter } from "./entry-writer.ts";
 import { runRound } from "./run-round.ts";
+import type { SlowCalls } from "./slow-calls.ts";
 import type { Submission } from "./submission.ts";
 
 interface Parts {
@@ -17,6 +18,7 @@ interface Parts {
   readonly writer: EntryWriter;
   readonly readiness: Readiness;
   readonly quota: Pick<StateQuota, "allowance">;
+  readonly slowCalls: SlowCalls;
   readonly clock: Clock;
   /** False with an injected random source, whose runs must be reproducible. */
   readonly isUnpredictable: boolean;
@@ -113,10 +115,11 @@ export class Runner {
     });
   }
 
-  /** Ends a hold of this node that no round has followed, as after a crash. Call it periodically. */
+  /** Ends a hold or a long run of this node that no round has followed. Call it periodically. */
   step(): void {
-    const { log, readiness } = this.#parts;
-    if (readiness.isReady && this.#replica.hold?.by === log.status().nodeId) this.#start();
+    const { log, readiness, slowCalls } = this.#parts;
+    const isOpen = this.#replica.hold?.by === log.status().nodeId || slowCalls.mustReport;
+    if (readiness.isReady && isOpen) this.#start();
   }
 
   #start(): void {
@@ -128,7 +131,7 @@ export class Runner {
   }
 
   async #runAll(): Promise<void> {
-    const { readiness, timeoutMs } = this.#parts;
+    const { readiness, slowCalls, timeoutMs } = this.#parts;
     /** The duration of the hold that the next round needs, because the last one was overtaken. */
     let holdMs = 0;
     if (this.#waiting.length === 0) await this.#runOnce();
@@ -137,8 +140,10 @@ export class Runner {
       else if (!readiness.isReady) for (const { resolve } of this.#waiting) resolve("refused");
       else {
         const mayBeSlow = this.#waiting.some((waiting) => waiting.mayBeSlow);
-        const forMs = Math.max(holdMs, mayBeSlow ? this.#holdForUnknownMs : 0);
-        if (forMs > 0 && !(await this.#hold(forMs))) continue;
+        const longRun = slowCalls.takeRequest();
+        const longMs = longRun ? 2 * longRun.tookMs + HOLD_MARGIN_MS : 0;
+        const forMs = Math.max(holdMs, longMs, mayBeSlow ? this.#holdForUnknownMs : 0);
+        if (forMs > 0 && !(await this.#hold(forMs, longRun))) continue;
         const lostMs = await this.#runOnce();
         const longerMs = Math.min(2 * holdMs, timeoutMs);
         holdMs = lostMs === undefined ? 0 : Math.max(2 * lostMs + HOLD_MARGIN_MS, longerMs);
@@ -186,7 +191,7 @@ export class Runner {
   }
 
   /** Resolves to whether this node has the hold. The next round ends it, even an empty one. */
-  async #hold(forMs: number): Promise<boolean> {
+  async #hold(forMs: number, longRun: LongRun | undefined): Promise<boolean> {
     const { log, writer, readiness, clock } = this.#parts;
     const by = log.status().nodeId;
     const outcome = await writer.commit({
@@ -194,6 +199,7 @@ export class Runner {
       by,
       forMs,
       replaces: this.#replica.hold?.index,
+      longRun,
     });
     if (outcome !== "committed") await pause(clock, RETRY_MS);
     this.#dropFinished();
@@ -235,19 +241,13 @@ export class Runner {
   }
 
   #nextRound(): [round: Round, covered: Waiting[]] {
-    const { program, clock, isUnpredictable } = this.#parts;
+    const { program, clock, quota, slowCalls, isUnpredictable } = this.#parts;
     for (;;) {
       const submissions = this.#waiting.map(({ submission }) => submission);
-      const result = runRound(
-        program,
-        this.#replica,
-        submissions,
-        clock,
-        isUnpredictable,
-        this.#parts.quota.allowance(),
-      );
+      const result = slowCalls.run(submissions, (chosen, watch) => runRound(program, this.#replica, chosen, clock, { isUnpredictable, allowance: quota.allowance(), watch }));
       if ("round" in result) return [result.round, this.#waiting.slice(0, result.count)];
-      this.#waiting.splice(result.declined, 1)[0]!.resolve("declined");
+      if ("delayed" in result) this.#waiting.splice(result.delayed, 1)[0]!.resolve("unknown");
+      else this.#waiting.splice(result.declined, 1)[0]!.resolve("declined");
     }
   }
 

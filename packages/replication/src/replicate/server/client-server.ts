@@ -29,13 +29,16 @@ import { isKey } from "../protocol/idempotency-key.ts";
 import type { Peers } from "../readiness/peers.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import type { Replica } from "../replica/replica.ts";
+import type { SlowCalls } from "../rounds/slow-calls.ts";
 import { Submission } from "../rounds/submission.ts";
+import type { Watchdog } from "../rounds/watchdog.ts";
 import { runQuery } from "../state/run-action.ts";
 import { decodeValue } from "../state/state-codec.ts";
 import type { TopicHub } from "../topics/topic-hub.ts";
 import type { ClientResults } from "./client-results.ts";
 import { QueryTurns } from "./query-turns.ts";
 import { SERVED, ServedCalls } from "./served-calls.ts";
+import { SlowQueries } from "./slow-queries.ts";
 
 /** Limits on the clients of one node. */
 export interface ClientLimits {
@@ -69,6 +72,8 @@ interface Parts {
   readonly readiness: Readiness;
   readonly peers: Peers;
   readonly router: BatchRouter;
+  readonly watchdog: Watchdog;
+  readonly slowCalls: SlowCalls;
   readonly results: ClientResults;
   readonly history: ActionHistory;
   /** Undefined if the definition has no events. */
@@ -87,6 +92,7 @@ export class ClientServer {
   readonly #clients = new Set<string>();
   readonly #subscriptions: Unsubscribe[];
   readonly #turns: QueryTurns;
+  readonly #slowQueries: SlowQueries;
   #batchesInFlight = 0;
   #calls = 0;
 
@@ -96,6 +102,7 @@ export class ClientServer {
     this.#traced = new ServedCalls(parts.clock);
     parts.log.machine.observe(this.#traced);
     this.#turns = new QueryTurns(parts.clock);
+    this.#slowQueries = new SlowQueries(parts);
     this.#subscriptions = [
       transport.onRequest(CLIENT_PROTOCOL, async (from, bytes, signal) =>
         encode(this.#refusal(from) ?? (await this.#serve(from, bytes, signal))),
@@ -187,7 +194,8 @@ export class ClientServer {
     if (!(await readiness.wait(deadlineMs))) return retry("unavailable", readiness.describe());
     const { version } = program;
     const { timeMs } = peers;
-    const submission = new Submission({ kind: "batch", caller, sequence, version, timeMs, calls });
+    const mayBeSlow = request.mayBeSlow === true;
+    const submission = new Submission({ kind: "batch", caller, sequence, version, timeMs, calls }, { isRepeat: mayBeSlow || request.isRepeat === true });
     const { length } = submission.bytes;
     if (length > maxCommandBytes) {
       const message = `the call takes ${length} bytes, which exceeds log.maxCommandBytes`;
@@ -200,7 +208,6 @@ export class ClientServer {
     const isLarge = length > SMALL_ENTRY_BYTES;
     const isHeld = isLarge && log.status().role === "leader";
     const timeoutMs = isHeld ? Infinity : deadlineMs - clock.now();
-    const mayBeSlow = request.mayBeSlow === true;
     const outcome = await router.submit(submission, { timeoutMs, signal, mayBeSlow });
     // The client then repeats the same batch, and marks it as slow.
     const mayBeApplied = outcome !== "refused" || submission.wasSlow;
@@ -208,7 +215,7 @@ export class ClientServer {
     if (reply?.kind === "results") this.#calls += reply.results.length;
     return (
       reply ?? {
-        ...retry("unavailable", readiness.describe(), mayBeApplied),
+        ...retry("unavailable", this.#parts.slowCalls.explain()[0] ?? readiness.describe(), mayBeApplied),
         ...(isLarge && { leader: log.status().leader }),
       }
     );
@@ -248,9 +255,10 @@ export class ClientServer {
 
   async #query(
     from: string,
-    { kind, query: name, args }: QueryRequest,
+    request: QueryRequest,
     signal: AbortSignal,
   ): Promise<Reply> {
+    const { kind, query: name, args } = request;
     const { program, log, readiness, catchUp } = this.#parts;
     const query = program.queries.get(name);
     if (!query) {
@@ -269,7 +277,7 @@ export class ClientServer {
     };
     try {
       await catchUp(ATTEMPT_MS);
-      return await this.#turns.run(from, signal, run);
+      return await this.#turns.run(from, signal, () => this.#slowQueries.run(request, run));
     } catch (error) {
       if (!(error instanceof ReplicationError)) throw error;
       if (error.code !== "not-storable") return retry("unavailable", error.message);

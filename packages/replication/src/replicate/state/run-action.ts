@@ -25,6 +25,13 @@ export function requireOutsideAction(name: string): void {
   );
 }
 
+/** Call it after an interruption, which skips `finally` blocks. Returns whether one was running. */
+export function forgetRunningAction(): boolean {
+  const wasRunning = isActionRunning;
+  isActionRunning = false;
+  return wasRunning;
+}
+
 /**
  * Runs an action, and commits its changes unless it throws.
  *
