@@ -58,6 +58,8 @@ function initialState(version: number, origin = ""): State {
   };
 }
 
+/** Due on every clock, also on one that has jumped to before 1970. */
+const LONG_AGO_MS = -1e15;
 const hasTimer = (id: number): boolean => id % 16 === 0;
 
 interface Code {
@@ -82,7 +84,7 @@ function actionsOn({ node, version, hasNewAction, refuses, random, block, hang }
     const { takesMs, fileBytes, spins } = weight;
     if (takesMs) block(takesMs);
     if (refuses(id)) throw withoutFrames(new RangeError("refused"));
-    if (hasTimer(id)) this.schedule(`${id}`, 0, spins ? "spin" : "fail", id, true);
+    if (hasTimer(id)) this.schedule(`${id}`, LONG_AGO_MS, spins ? "spin" : "fail", id, true);
     if (fileBytes) state.file = new Uint8Array(fileBytes).fill(id);
     const noise = `${node}/${Math.floor(1e6 * random.next())}`;
     state.noise.push(noise);
