@@ -30,11 +30,18 @@ test("a round that is interrupted at any point leaves the state and the timers a
   const state = { list, bytes: new Uint8Array(9), date: new Date(0), map: new Map() };
   const program = toProgram({ state, actions: { churn } });
   const replica = new Replica(program, "me");
-  const apply = (entry) => replica.apply([{ index: replica.index + 1, command: encodeEntry(entry) }]);
+  const apply = (entry) =>
+    replica.apply([{ index: replica.index + 1, command: encodeEntry(entry) }]);
   const clock = { now: () => 0 };
   let sequence = 0;
   const submit = (count) => {
-    const header = { kind: "batch", caller: "client/", sequence: ++sequence, version: 1, timeMs: 0 };
+    const header = {
+      kind: "batch",
+      caller: "client/",
+      sequence: ++sequence,
+      version: 1,
+      timeMs: 0,
+    };
     const calls = Array.from({ length: count }, (_, at) => ["churn", [sequence + at]]);
     return [new Submission({ ...header, calls }, { isRepeat: true })];
   };

@@ -9,7 +9,11 @@
 import { isDeepStrictEqual } from "node:util";
 import { ReplicationError } from "@quorate/replication";
 import type { Consensus } from "@quorate/replication/member";
-import { type Replicated, type TimerContext, withIdempotencyKey } from "@quorate/replication/replicate";
+import {
+  type Replicated,
+  type TimerContext,
+  withIdempotencyKey,
+} from "@quorate/replication/replicate";
 import { replicateWith } from "@quorate/replication/replicate/internal";
 import { type Clock, pause, pick, type Random } from "@quorate/runtime";
 import {
@@ -218,7 +222,12 @@ class ReplicateRun implements SwarmRun<Instance> {
     const { name, random, fileSystem } = environment;
     skipPreallocation(fileSystem);
     const ownClock = this.#clockOf(environment);
-    const { clock, consensus, block, runWithin, leftMs } = blockable(this.#context, name, ownClock, this.#consensus);
+    const { clock, consensus, block, runWithin, leftMs } = blockable(
+      this.#context,
+      name,
+      ownClock,
+      this.#consensus,
+    );
     const hang = (id: number, isTimer: boolean): void => {
       this.#checkHang(name, instance, id, isTimer, leftMs());
       block(2 * LIVENESS_MS);

@@ -37,7 +37,9 @@ export interface RoundScope {
   allowance?: Allowance | undefined;
 }
 
-export interface BatchRules extends Partial<Pick<BatchScope, "begin" | "keepResult" | "isUnpredictable" | "judge">> {
+export interface BatchRules extends Partial<
+  Pick<BatchScope, "begin" | "keepResult" | "isUnpredictable" | "judge">
+> {
   /** Runs all calls, whatever they write. */
   readonly isUnlimited?: true;
   /** Asked after each call. */

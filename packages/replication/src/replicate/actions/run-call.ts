@@ -76,7 +76,9 @@ export function runCall(scope: BatchScope, position: number): CallResult {
   const fired = { kind: "fire", name: timer.name } as const;
   scope.timers.apply(fired);
   // The action may change its arguments, which still belong to the stored timer.
-  const result = verdict ? rejected(verdict) : run(scope, position, new ValueCopier().copy(timer.args, "the arguments"), timer);
+  const result = verdict
+    ? rejected(verdict)
+    : run(scope, position, new ValueCopier().copy(timer.args, "the arguments"), timer);
   if (!result.threw) return { ...result, timers: [fired, ...(result.timers ?? [])] };
   const error = describeThrown(result.value);
   const failed = { kind: "fail", timer, atMs: scope.timeMs, error } as const;

@@ -274,7 +274,9 @@ export class CallQueue {
     // A run may have changed the arguments.
     const unchanged = submission.take().calls;
     const { isRepeat } = submission;
-    const unsent = calls.map((pending, at) => ({ ...pending, call: unchanged[at]!, isRepeat })).slice(sent);
+    const unsent = calls
+      .map((pending, at) => ({ ...pending, call: unchanged[at]!, isRepeat }))
+      .slice(sent);
     this.#waiting = [...unsent.filter(({ isSettled }) => !isSettled), ...this.#waiting];
     if (sent === 0) await pause(clock, RETRY_MS);
   }
@@ -316,7 +318,9 @@ export class CallQueue {
       if (pending.isSettled) continue;
       const hasTime = clock.now() < deadlineOf(pending, submission);
       if (!isLost && !readiness.isHopeless && hasTime) return pending;
-      const error = errors.getOrInsertComputed(pending.call[0], (action) => this.#errorInFlight(action, isLost));
+      const error = errors.getOrInsertComputed(pending.call[0], (action) =>
+        this.#errorInFlight(action, isLost),
+      );
       this.#fail(pending, error);
     }
     return undefined;

@@ -124,7 +124,8 @@ export class NodeLink {
     let hasEnded = false;
     let next = request;
     const markAsRepeat = (): void => {
-      if (next === request) next = encode({ ...(decodeValue(request) as QueryRequest), isRepeat: true });
+      if (next === request)
+        next = encode({ ...(decodeValue(request) as QueryRequest), isRepeat: true });
     };
     const isOver = (): boolean => hasEnded || signal.aborted;
     for (const wait = this.retries(); !isOver(); await wait()) {

@@ -13,7 +13,10 @@ import type { ScheduledCall } from "../timers/timers.ts";
 import type { Submission } from "./submission.ts";
 
 /** A round takes no further batch beyond either limit. */
-export const ROUND: { readonly bytes: number; readonly durationMs: number } = { bytes: 4 * 1024 * 1024, durationMs: 100 };
+export const ROUND: { readonly bytes: number; readonly durationMs: number } = {
+  bytes: 4 * 1024 * 1024,
+  durationMs: 100,
+};
 
 /** Another node runs a batch itself if its results would add more than this to the log. */
 const MAX_NODE_RESULT_BYTES = 512 * 1024;

@@ -244,7 +244,13 @@ export class Runner {
     const { program, clock, quota, slowCalls, isUnpredictable } = this.#parts;
     for (;;) {
       const submissions = this.#waiting.map(({ submission }) => submission);
-      const result = slowCalls.run(submissions, (chosen, watch) => runRound(program, this.#replica, chosen, clock, { isUnpredictable, allowance: quota.allowance(), watch }));
+      const result = slowCalls.run(submissions, (chosen, watch) =>
+        runRound(program, this.#replica, chosen, clock, {
+          isUnpredictable,
+          allowance: quota.allowance(),
+          watch,
+        }),
+      );
       if ("round" in result) return [result.round, this.#waiting.slice(0, result.count)];
       if ("delayed" in result) this.#waiting.splice(result.delayed, 1)[0]!.resolve("unknown");
       else this.#waiting.splice(result.declined, 1)[0]!.resolve("declined");

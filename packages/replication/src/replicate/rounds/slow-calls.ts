@@ -87,7 +87,10 @@ export class SlowCalls {
     const running = this.#running;
     const { reason, atMs } = this.#delay;
     const lines = this.#parts.clock.now() - atMs < EXPLAINED_MS ? [reason] : [];
-    if (running) lines.push(`the member ${running.by} is running the slow action ${describeValue(running.action)}`);
+    if (running)
+      lines.push(
+        `the member ${running.by} is running the slow action ${describeValue(running.action)}`,
+      );
     return lines;
   }
 

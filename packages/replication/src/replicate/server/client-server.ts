@@ -195,7 +195,10 @@ export class ClientServer {
     const { version } = program;
     const { timeMs } = peers;
     const mayBeSlow = request.mayBeSlow === true;
-    const submission = new Submission({ kind: "batch", caller, sequence, version, timeMs, calls }, { isRepeat: mayBeSlow || request.isRepeat === true });
+    const submission = new Submission(
+      { kind: "batch", caller, sequence, version, timeMs, calls },
+      { isRepeat: mayBeSlow || request.isRepeat === true },
+    );
     const { length } = submission.bytes;
     if (length > maxCommandBytes) {
       const message = `the call takes ${length} bytes, which exceeds log.maxCommandBytes`;
@@ -215,7 +218,11 @@ export class ClientServer {
     if (reply?.kind === "results") this.#calls += reply.results.length;
     return (
       reply ?? {
-        ...retry("unavailable", this.#parts.slowCalls.explain()[0] ?? readiness.describe(), mayBeApplied),
+        ...retry(
+          "unavailable",
+          this.#parts.slowCalls.explain()[0] ?? readiness.describe(),
+          mayBeApplied,
+        ),
         ...(isLarge && { leader: log.status().leader }),
       }
     );
@@ -253,11 +260,7 @@ export class ClientServer {
     return retry("unavailable", "it does not know yet whether all members have idempotency keys");
   }
 
-  async #query(
-    from: string,
-    request: QueryRequest,
-    signal: AbortSignal,
-  ): Promise<Reply> {
+  async #query(from: string, request: QueryRequest, signal: AbortSignal): Promise<Reply> {
     const { kind, query: name, args } = request;
     const { program, log, readiness, catchUp } = this.#parts;
     const query = program.queries.get(name);

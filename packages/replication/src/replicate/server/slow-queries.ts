@@ -54,7 +54,9 @@ export class SlowQueries {
     const { code, message } = this.#watchdog.tooSlow("query", name);
     this.#suspects.add(name);
     this.#suspects.warn(name, message);
-    return interruption === "busy" ? { kind: "rejected", problem: { code, message } } : retry(message);
+    return interruption === "busy"
+      ? { kind: "rejected", problem: { code, message } }
+      : retry(message);
   }
 }
 
