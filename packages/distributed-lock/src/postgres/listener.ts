@@ -12,6 +12,7 @@ export class Listener {
   readonly #subscribers = new Map<string, Set<() => void>>();
   #heartbeat: Timer | undefined;
   #pendingStatements: string[] = [];
+  #isBatchDue = false;
   #lastBatch: Promise<void> = Promise.resolve();
 
   constructor(settings: ConnectionSettings) {
@@ -55,17 +56,19 @@ export class Listener {
     const subscribers = this.#subscribers.get(channel);
     if (!subscribers?.delete(wake) || subscribers.size > 0) return;
     this.#subscribers.delete(channel);
-    // A failure is harmless: notifications without a subscriber are ignored.
-    this.#send(`UNLISTEN "${channel}"`).catch(() => {});
+    // This can wait for the next query: notifications without a subscriber are ignored.
+    this.#pendingStatements.push(`UNLISTEN "${channel}"`);
   }
 
   /** Statements that arrive while a query is in flight are sent in order as the next query. */
   async #send(statement: string): Promise<void> {
     this.#pendingStatements.push(statement);
-    if (this.#pendingStatements.length === 1) {
+    if (!this.#isBatchDue) {
+      this.#isBatchDue = true;
       const previous = this.#lastBatch;
       this.#lastBatch = outsideTraces(async () => {
         await previous.catch(() => {});
+        this.#isBatchDue = false;
         await this.#connection.query(this.#pendingStatements.splice(0).join(";"));
       });
     }

@@ -57,8 +57,8 @@ ${FUNCTIONS.replaceAll("SCHEMA", schema)}`;
 /** A schema that has this function supports locks. Every release creates it. */
 export const OLDEST_FUNCTION = "open_session";
 
-/** A schema that also has these functions is up to date. */
-export const ADDED_FUNCTIONS: readonly string[] = ["write_record", "join_if_free"];
+/** A schema that also has these functions in PL/pgSQL is up to date. */
+export const ADDED_FUNCTIONS: readonly string[] = ["write_record", "join_if_free", "reap"];
 
 /** Maximum number of expired sessions that one call deletes. */
 const MAX_REAPED_PER_CALL = 100;
@@ -81,11 +81,12 @@ END $$;
 
 -- Deletes expired sessions, and skips those that another transaction has locked. The subquery reads
 -- the clock once, because a comparison with the volatile clock_timestamp() cannot use the index.
-CREATE OR REPLACE FUNCTION SCHEMA.reap() RETURNS void LANGUAGE sql AS $$
+CREATE OR REPLACE FUNCTION SCHEMA.reap() RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
   DELETE FROM SCHEMA.sessions WHERE id = ANY (ARRAY(
     SELECT id FROM SCHEMA.sessions WHERE ends_at <= (SELECT clock_timestamp())
     ORDER BY ends_at LIMIT ${MAX_REAPED_PER_CALL} FOR UPDATE SKIP LOCKED));
-$$;
+END $$;
 
 -- Checks the isolation level, and makes the commit wait for the disks of the primary and of its
 -- synchronous standbys, whatever the database's default.
@@ -130,8 +131,9 @@ END $$;
 -- lets a reader find its blockers without scanning the other readers.
 CREATE OR REPLACE FUNCTION SCHEMA.standing_of(
   p_queue text, p_session text, p_id text, p_roles text, p_limit int)
-RETURNS TABLE (ref text, ahead text[]) LANGUAGE sql AS $$
-  SELECT c.token::text, CASE p_roles
+RETURNS TABLE (ref text, ahead text[]) LANGUAGE plpgsql AS $$
+BEGIN
+  RETURN QUERY SELECT c.token::text, CASE p_roles
     WHEN 'any' THEN ARRAY(
       SELECT o.token::text FROM SCHEMA.contenders o
       WHERE o.queue = c.queue AND o.token < c.token ORDER BY o.token DESC LIMIT p_limit)
@@ -142,7 +144,7 @@ RETURNS TABLE (ref text, ahead text[]) LANGUAGE sql AS $$
     END
   FROM SCHEMA.contenders c
   WHERE c.queue = p_queue AND c.id = p_id AND c.session_id = p_session;
-$$;
+END $$;
 
 CREATE OR REPLACE FUNCTION SCHEMA.standing(
   p_queue text, p_session text, p_id text, p_roles text, p_limit int)
