@@ -145,8 +145,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a failed wait for several names does not release the earlier ones",
       file: `${SRC}/acquire/acquirer.ts`,
-      original: "releaseAll(holds, LEAVE_TIMEOUT_MS)",
-      planted: "releaseAll([], LEAVE_TIMEOUT_MS)",
+      original: "releaseAll(holds, false, LEAVE_TIMEOUT_MS)",
+      planted: "releaseAll([], false, LEAVE_TIMEOUT_MS)",
     },
     {
       bug: "a name that was lost during the wait for the next one is granted",

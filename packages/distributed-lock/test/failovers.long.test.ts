@@ -66,6 +66,23 @@ describe.skipIf(EtcdCluster.missing !== undefined)(`etcd${skipNote(EtcdCluster.m
     expect((await mutex.acquire()).isValid).toBe(true);
   });
 
+  it("a session ends once a single server with an unsafe version has gained a member", async () => {
+    const cluster = await EtcdCluster.start();
+    closing.push(() => cluster.stop());
+    const client = new Etcd3({ hosts: `http://127.0.0.1:${(await cluster.ports())[0]}` });
+    closing.push(() => client.close());
+    const status = { ...(await client.maintenance.status()), version: "3.5.12" };
+    const list = await client.cluster.memberList({});
+    const others = list.members.splice(1);
+    client.maintenance.status = () => Promise.resolve(status);
+    client.cluster.memberList = () => Promise.resolve(list);
+    await using store = createEtcdStore(client);
+    const { id } = await store.openSession(600_000);
+    expect(await store.keepAlive(id)).not.toBe("expired");
+    list.members.push(...others);
+    expect(await store.keepAlive(id)).toBe("expired");
+  });
+
   it("if the leader's disk stalls, a lock has two holders only if `quorum` is false", async () => {
     const cluster = await EtcdCluster.start();
     closing.push(() => cluster.stop());

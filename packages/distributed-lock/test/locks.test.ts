@@ -1,6 +1,6 @@
 import { getEventListeners } from "node:events";
 import { describe, expect, it } from "vitest";
-import { Aborted, AcquireTimeout, LockError, LockLost } from "../src/index.ts";
+import { Aborted, AcquireTimeout, LockError, LockLost, whileLeading } from "../src/index.ts";
 import { LockWorld, TTL_MS } from "./lock-world.ts";
 
 describe("a mutex", () => {
@@ -48,14 +48,16 @@ describe("a mutex", () => {
     await expect(bob.mutex("m").tryAcquire()).resolves.toMatchObject({ isValid: true });
   });
 
-  it.each(["mutex", "semaphore", "mutexes"])(
-    "a %s aborts its signal as soon as it is released",
+  it.each(["mutex", "semaphore", "mutexes", "read lock", "election"])(
+    "a %s aborts its signal at a release or a failure, but not when its work has finished",
     async (kind) => {
       const { locks } = new LockWorld().process();
       const lock = {
         mutex: locks.mutex("m"),
         semaphore: locks.semaphore("m", 2),
         mutexes: locks.mutexes(["a", "b"]),
+        "read lock": locks.readWriteLock("m").read,
+        election: locks.election("m"),
       }[kind]!;
       const result = await lock.run(async (held) => {
         const { signal } = held;
@@ -66,9 +68,25 @@ describe("a mutex", () => {
         return aborted;
       });
       expect(result).toBe(true);
-      expect((await lock.run(({ signal }) => signal)).aborted).toBe(true);
+      expect((await lock.run(({ signal }) => signal)).aborted).toBe(false);
+      expect((await lock.run((held) => held)).signal.aborted).toBe(false);
+      const failed = await lock.run(({ signal }) => Promise.reject(signal)).catch((error) => error);
+      expect(failed.aborted).toBe(true);
+      const held = await ("campaign" in lock ? lock.campaign() : lock.acquire());
+      const { signal } = held;
+      await held[Symbol.asyncDispose]();
+      await locks.stop();
+      expect(signal.aborted).toBe(kind === "election");
     },
   );
+
+  it("a job's signal does not abort when it has finished, but a failed leader's does", async () => {
+    const { locks } = new LockWorld().process();
+    const result = await locks.once("job", 1, ({ signal }) => signal);
+    expect(result).toMatchObject({ value: { aborted: false } });
+    const leading = whileLeading(locks.election("e"), ({ signal }) => Promise.reject(signal));
+    await expect(leading).rejects.toMatchObject({ aborted: true });
+  });
 
   it("`run` rethrows the body's error even if the release fails", async () => {
     const world = new LockWorld();

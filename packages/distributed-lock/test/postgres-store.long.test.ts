@@ -88,7 +88,7 @@ onServer(POSTGRES, (bench) => {
           SELECT n, '1 hour', now() + interval '1 hour' FROM generate_series(1, 10000) n;
         ANALYZE many.sessions`);
       const [reap] = await admin("SELECT prosrc FROM pg_proc WHERE oid = 'many.reap'::regproc");
-      const plan = await admin(`EXPLAIN ${String(reap!["prosrc"])}`);
+      const plan = await admin(`EXPLAIN ${String(reap!["prosrc"]).replaceAll(/BEGIN|END/g, "")}`);
       const lines = plan.map((row) => String(row["QUERY PLAN"]).trim());
       expect(lines).toContainEqual(expect.stringMatching(/^Index Cond: \(ends_at <= /));
       expect(lines.join()).not.toContain("Seq Scan");
@@ -154,6 +154,50 @@ onServer(POSTGRES, (bench) => {
     await app.store.openSession(5_000);
     const caveat = expect.stringContaining("is empty") as string;
     expect(app.store.guarantees).toMatchObject({ fencing: false, quorum: false, caveat });
+  });
+
+  it("notices a synchronous standby that is removed while a session runs", async () => {
+    await admin(`CREATE ROLE named SUPERUSER LOGIN; ${postgresSchema("standby")};
+      CREATE OR REPLACE FUNCTION standby.enter() RETURNS void LANGUAGE sql AS ''`);
+    const setStandbys = async (names: string) => {
+      await admin(`ALTER SYSTEM SET synchronous_standby_names = '${names}'`);
+      await admin("SELECT pg_reload_conf()");
+    };
+    // No standby exists, so these commits must not wait for one.
+    await admin("ALTER ROLE named SET synchronous_commit = local");
+    const options = { failover: "synchronous", schema: "standby" } as const;
+    await using app = PG.open({ port: bench.server.port, user: "named" }, options);
+    const { id } = await app.store.openSession(3_600_000);
+    const quorum = () => app.store.keepAlive(id).then(() => app.store.guarantees.quorum);
+    await setStandbys("absent");
+    try {
+      await expect.poll(quorum).toBe(true);
+    } finally {
+      await setStandbys("");
+    }
+    await expect.poll(quorum).toBe(false);
+  });
+
+  it.each([
+    [{}, false],
+    [{ failover: "synchronous" }, false],
+    [{ failover: "none" }, true],
+    [{ allowLostTicks: true }, true],
+  ] as const)("with %o and no standby, accepts atMostOnce: %s", async (options, isAccepted) => {
+    await using app = PG.open({ port: bench.server.port }, options);
+    await using locks = createLocks(app.store);
+    const once = locks.once(JSON.stringify(options), 1, () => {}, { atMostOnce: true });
+    if (isAccepted) expect(await once).toMatchObject({ kind: "completed" });
+    else await expect(once).rejects.toThrow("allowLostTicks");
+  });
+
+  it("fails a waiting call if the disk stays full", async () => {
+    await admin(`${postgresSchema("no_space")};
+      CREATE OR REPLACE FUNCTION no_space.enter() RETURNS void LANGUAGE plpgsql
+      AS 'BEGIN RAISE disk_full; END'`);
+    await using app = PG.open({ port: bench.server.port }, { schema: "no_space" });
+    await using locks = createLocks(app.store, { onRetry: () => {} });
+    await expect(locks.mutex("m").acquire()).rejects.toMatchObject({ code: "refused" });
   });
 
   it.each([

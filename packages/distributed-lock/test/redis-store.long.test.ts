@@ -601,12 +601,26 @@ function evictionCases(bench: Workbench): void {
     await locks.stop();
   });
 
-  it("a policy that cannot be read is not assumed to be safe", async () => {
-    const client = await connectAs(bench, "no-info", "-info");
-    await expect(openStore(client).openSession(5_000)).rejects.toMatchObject({
-      code: "unsupported",
-      message: expect.stringMatching(/could not be read.*eviction: "allow"/),
-    });
+  it("a holder loses its lock once the policy becomes unsafe", async () => {
+    await setPolicy("noeviction");
+    await using locks = createLocks(openStore(connect(bench), { prefix: "changed" }));
+    const session = await locks.openSession({ ttlMs: 9_000 });
+    const { signal } = await locks.mutex("m").acquire({ session });
+    await setPolicy("allkeys-lru");
+    await expect.poll(() => signal.reason?.message).toContain("policy is allkeys-lru");
+  });
+
+  it("a policy that cannot be read is a caveat", async () => {
+    const store = openStore(await connectAs(bench, "no-info", "-info"));
+    expect(await store.keepAlive((await store.openSession(HOUR_MS)).id)).not.toBe("expired");
+    expect(store.guarantees.caveat).toContain("could not be read");
+  });
+
+  it("a server that stays full fails a waiting call", async () => {
+    await setPolicy("noeviction", "1");
+    await using locks = createLocks(openStore(connect(bench)), { onRetry: () => {} });
+    const message = expect.stringContaining("OOM");
+    await expect(locks.mutex("m").acquire()).rejects.toMatchObject({ code: "refused", message });
   });
 }
 

@@ -10,14 +10,24 @@ const CALLS: Record<string, (locks: Locks, options: AcquireOptions) => Promise<u
 };
 
 describe.each(["ttlMs", "lockDelayMs"])("%s", (name) => {
-  it.each(Object.keys(CALLS))("is rejected if %s also gets a session", async (call) => {
+  it.each(Object.keys(CALLS))(
+    "is rejected if %s also gets a session with another value",
+    async (call) => {
+      const { locks } = new LockWorld().process();
+      const options = { session: await locks.openSession(), [name]: 1_000 };
+      await expect(CALLS[call]!(locks, options)).rejects.toMatchObject({
+        code: "invalid-option",
+        message: `${name} differs from the session's; pass it to openSession() instead`,
+      });
+      expect(await locks.mutex("a").list()).toEqual([]);
+    },
+  );
+
+  it("is accepted together with a session that has the same value", async () => {
     const { locks } = new LockWorld().process();
-    const options = { session: await locks.openSession(), [name]: 1_000 };
-    await expect(CALLS[call]!(locks, options)).rejects.toMatchObject({
-      code: "invalid-option",
-      message: `${name} cannot be combined with session; pass it to openSession() instead`,
-    });
-    expect(await locks.mutex("a").list()).toEqual([]);
+    const times = { [name]: 1_000 };
+    const session = await locks.openSession(times);
+    expect(await locks.mutex("a").run(() => "ran", { session, ...times })).toBe("ran");
   });
 
   it("is accepted as a default, on a session or without one", async () => {

@@ -20,7 +20,7 @@ export interface AcquireOptions {
   readonly metadata?: string;
   /**
    * A session from `openSession` to use instead of a shared one. Its own TTL and delay apply, so
-   * passing `ttlMs` or `lockDelayMs` as well is an `invalid-option`.
+   * a different `ttlMs` or `lockDelayMs` is an `invalid-option`.
    */
   readonly session?: LockSession;
 }

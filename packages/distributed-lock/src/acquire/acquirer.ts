@@ -247,10 +247,10 @@ export class Acquirer {
         holds.push(hold);
         // An unconfirmed release is retried in the background, and only delays the next attempt.
         if (!holds.every(({ isValid }) => isValid))
-          Hold.releaseAll(holds.splice(0)).catch(() => {});
+          Hold.releaseAll(holds.splice(0), false).catch(() => {});
       }
     } catch (error) {
-      throw await afterLeaving(Hold.releaseAll(holds, LEAVE_TIMEOUT_MS), error);
+      throw await afterLeaving(Hold.releaseAll(holds, false, LEAVE_TIMEOUT_MS), error);
     }
     return holds;
   }
@@ -292,12 +292,13 @@ export class Acquirer {
   #openedSession(options: AcquireOptions, wait: Wait): DrivenSession | undefined {
     wait.throwIfAborted();
     if (!options.session) return this.#sessions.current(this.#sessionTimes(options));
+    const session = checkedSession(options.session);
     for (const name of ["ttlMs", "lockDelayMs"] as const) {
-      if (options[name] === undefined) continue;
-      const message = `${name} cannot be combined with session; pass it to openSession() instead`;
+      if ((options[name] ?? session.times[name]) === session.times[name]) continue;
+      const message = `${name} differs from the session's; pass it to openSession() instead`;
       throw new LockError("invalid-option", message);
     }
-    return checkedSession(options.session);
+    return session;
   }
 
   async #stop(): Promise<void> {

@@ -38,7 +38,7 @@ export class ActiveRuns {
   }
 
   /** See `Lock.run`. */
-  async run<Held extends Pick<HeldLock, "isValid" | "signal"> & AsyncDisposable, R>(
+  async run<Held extends Pick<HeldLock, "isValid" | "signal" | "release"> & AsyncDisposable, R>(
     kind: LockKind,
     acquire: () => Promise<Acquired<Held>>,
     body: (held: Held) => Promise<R> | R,
@@ -60,6 +60,9 @@ export class ActiveRuns {
       return result;
     } catch (error) {
       if (operation) operation.error ??= error;
+      run.holds = [];
+      // Work that the failed body has started may still run, so this aborts the signal.
+      await held?.release().catch(() => {});
       throw error;
     } finally {
       run.holds = [];

@@ -18,9 +18,10 @@ export interface HeldLock extends AsyncDisposable {
   /** For a semaphore, the `ref`s of the earlier holders at the time of acquisition. */
   readonly alongside: readonly string[];
   /**
-   * Aborts when the hold ends: with a `LockLost` if the lock is lost, even while the store is
-   * unreachable, and with an `AbortError` at the release, before the next holder can start. In
-   * `whileLeading` it also aborts when the campaign ends.
+   * Aborts with a `LockLost` if the lock is lost, even while the store is unreachable. Aborts with
+   * an `AbortError` at `release()`, or if the body of `run` throws, before the next holder can start.
+   * It does not abort when that body returns or an `await using` block ends, except for the result
+   * of `campaign`. In `whileLeading` it also aborts when the campaign ends.
    */
   readonly signal: AbortSignal;
   /**

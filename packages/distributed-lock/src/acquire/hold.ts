@@ -24,11 +24,15 @@ export class Hold implements SessionMember {
   readonly place: ContenderKey;
   /** The handle for the caller that acquired the lock. */
   readonly handle: HeldLock = new Handle(this);
+  /** Whether the end of an `await using` block aborts the signal, as it must for a leader. */
+  abortsAtDisposal = false;
   /** Aborts when the lock is released or lost. */
   readonly #ended = new Canceller();
   /** Created on first use, because most holders never read `signal`. */
   #controller: AbortController | undefined;
   #loss: LockLost | undefined;
+  /** Set if the hold has ended because its work had finished. The signal then never aborts. */
+  #isFinished = false;
   readonly #acquiredAtMs: number;
   #endedAtMs = 0;
   #openHandles = 1;
@@ -46,13 +50,17 @@ export class Hold implements SessionMember {
   }
 
   /** Releases locks that have no other handle. Those of one session leave together. */
-  static async releaseAll(holds: readonly Hold[], timeoutMs?: number): Promise<void> {
+  static async releaseAll(
+    holds: readonly Hold[],
+    isFinished: boolean,
+    timeoutMs?: number,
+  ): Promise<void> {
     const sessions = [...new Set(holds.map(({ session }) => session))];
     const release = (session: DrivenSession): Promise<void> => {
       const own = holds.filter((hold) => hold.session === session && !hold.#hasLeft);
       // Departing comes first, because a listener of a signal may release the locks again.
       const departures = own.map((hold) => hold.#depart());
-      for (const hold of own) hold.#end();
+      for (const hold of own) hold.#end(isFinished);
       const leaving = session.leaveAll(departures);
       return session.confirmLeave(leaving, timeoutMs ?? session.env.requestTimeoutMs);
     };
@@ -101,9 +109,9 @@ export class Hold implements SessionMember {
   }
 
   /** Releases one handle. The last one releases the lock. */
-  releaseHandle(): Promise<void> | undefined {
+  releaseHandle(isFinished: boolean): Promise<void> | undefined {
     if (--this.#openHandles > 0 || this.#hasLeft || !this.session.isAlive()) return undefined;
-    this.#end();
+    this.#end(isFinished);
     return this.session.confirmLeave(this.#leave(), this.session.env.requestTimeoutMs);
   }
 
@@ -111,7 +119,7 @@ export class Hold implements SessionMember {
   lose(cause: LossCause, reason: string = this.#describeLoss(cause)): void {
     if (this.#ended.aborted) return;
     this.#loss = new LockLost(cause, `lock "${this.place.queue}" was lost: ${reason}`);
-    this.#end();
+    this.#end(false);
   }
 
   /** Aborts the signal, although the lock stays held. */
@@ -132,6 +140,8 @@ export class Hold implements SessionMember {
   }
 
   #describeLoss(cause: LossCause): string {
+    const { caveat } = this.session.env.store.guarantees;
+    if (cause === "expired" && caveat) return `${LOSS_REASONS[cause]}. ${caveat}`;
     const lateMs = Math.round(this.session.env.clock.now() - this.session.validUntil);
     if (cause !== "unreachable" || lateMs <= MAX_TIMER_DELAY_MS) return LOSS_REASONS[cause];
     return (
@@ -170,8 +180,9 @@ export class Hold implements SessionMember {
     return { place: this.place, token: hasUnknownJoin ? undefined : token };
   }
 
-  #end(): void {
+  #end(isFinished: boolean): void {
     if (this.#ended.aborted) return;
+    this.#isFinished = isFinished;
     this.#endedAtMs = Math.min(this.session.env.clock.now(), this.session.validUntil);
     const { meter } = this.session.env;
     meter.holds.record(this.#endedAtMs - this.#acquiredAtMs);
@@ -182,8 +193,10 @@ export class Hold implements SessionMember {
   }
 
   #abortSignal(): void {
-    if (!this.#controller || this.#controller.signal.aborted) return;
-    this.#controller.abort(this.#loss ?? releaseReason(this.place.queue));
+    if (this.#isFinished || !this.#controller || this.#controller.signal.aborted) return;
+    this.#controller.abort(
+      this.#loss ?? new DOMException(`lock "${this.place.queue}" was released`, "AbortError"),
+    );
   }
 
   #throwUnlessHeld(): void {
@@ -191,15 +204,6 @@ export class Hold implements SessionMember {
     const { queue } = this.place;
     throw this.#loss ?? new LockError("invalid-option", `lock "${queue}" was already released`);
   }
-}
-
-/** Has no stack trace, because capturing one costs about as much as acquiring a lock in memory. */
-function releaseReason(name: string): Error {
-  const { stackTraceLimit } = Error;
-  Reflect.set(Error, "stackTraceLimit", 0);
-  const reason = new DOMException(`lock "${name}" was released`, "AbortError");
-  Reflect.set(Error, "stackTraceLimit", stackTraceLimit);
-  return reason;
 }
 
 /** One reference to a hold. Every `HeldLock` of this package is one. */
@@ -259,14 +263,18 @@ export class Handle implements HeldLock {
     return this.#hold.reenter();
   }
 
-  async release(): Promise<void> {
-    if (this.#isReleased) return;
-    this.#isReleased = true;
-    await this.#hold.releaseHandle();
+  release(): Promise<void> {
+    return this.#release(false);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     // A failed release is retried in the background, and must not hide the block's own error.
-    return this.release().catch(() => {});
+    return this.#release(!this.#hold.abortsAtDisposal).catch(() => {});
+  }
+
+  async #release(isFinished: boolean): Promise<void> {
+    if (this.#isReleased) return;
+    this.#isReleased = true;
+    await this.#hold.releaseHandle(isFinished);
   }
 }

@@ -31,7 +31,7 @@ const RETRY_FRACTION = 0.25;
  * OSDI 2006, §2.8. Chubby's jeopardy starts at the deadline. Ours starts earlier, as a warning.
  */
 export class SessionCore {
-  readonly #times: SessionTimes;
+  readonly times: SessionTimes;
   #state: SessionState = "safe";
   #cause: "expired" | "unreachable" = "unreachable";
   #grantedMs = 0;
@@ -43,7 +43,7 @@ export class SessionCore {
 
   /** The session was requested at `sentAtMs`, and the store granted it for `grantedMs`. */
   constructor(times: SessionTimes, sentAtMs: number, grantedMs: number) {
-    this.#times = times;
+    this.times = times;
     this.#acknowledge(sentAtMs, grantedMs);
   }
 
@@ -125,7 +125,7 @@ export class SessionCore {
   }
 
   #acknowledge(sentAtMs: number, grantedMs: number): void {
-    const { ttlMs, lockDelayMs, maxClockDrift } = this.#times;
+    const { ttlMs, lockDelayMs, maxClockDrift } = this.times;
     const validForMs = Math.min(ttlMs, grantedMs - lockDelayMs) * (1 - maxClockDrift);
     this.#grantedMs = grantedMs;
     this.#heartbeatMs = validForMs / HEARTBEATS_PER_TTL;

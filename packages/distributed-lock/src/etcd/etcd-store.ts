@@ -78,12 +78,7 @@ const REFUSALS =
 
 /** Stores sessions as leases and contenders as keys in etcd. */
 export class EtcdStore implements CoordinationStore, AsyncDisposable {
-  #guarantees: Guarantees = {
-    fencing: true,
-    fifo: true,
-    quorum: true,
-    clockDependent: false,
-  };
+  #caveat: string | undefined;
   #isVersionAccepted = false;
   #connectionError: string | undefined;
   readonly #client: EtcdClient;
@@ -112,7 +107,14 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
   }
 
   get guarantees(): Guarantees {
-    return this.#guarantees;
+    const caveat = this.#caveat;
+    return {
+      fencing: true,
+      fifo: true,
+      quorum: !caveat,
+      clockDependent: false,
+      ...(caveat && { caveat }),
+    };
   }
 
   get connectionError(): string | undefined {
@@ -122,16 +124,23 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
   /** Rounds the TTL up to seconds. etcd grants at least 1.5 times its election timeout. */
   async openSession(ttlMs: number, call?: StoreCall): Promise<StoreSession> {
     const request = { TTL: Math.ceil(ttlMs / 1_000) };
-    const [lease] = await Promise.all([
+    const [lease, isAccepted] = await Promise.all([
       this.#run(call, () => this.#client.leaseClient.leaseGrant(request)),
       this.#isVersionAccepted || this.#checkVersion(call),
     ]);
+    if (!isAccepted) {
+      const optOut = "To accept the risk, pass allowUnsafeVersion: true to createEtcdStore";
+      throw new StoreError("unsupported", `${this.#caveat}. ${optOut}`);
+    }
     return { id: sessionOf(lease.ID), ttlMs: Number(lease.TTL) * 1_000 };
   }
 
   async keepAlive(sessionId: string, call?: StoreCall): Promise<Renewal> {
-    const ttlSeconds = await this.#run(call, () => this.#renew(leaseOf(sessionId)));
-    return ttlSeconds > 0 ? { ttlMs: ttlSeconds * 1_000 } : "expired";
+    const [ttlSeconds, isAccepted] = await Promise.all([
+      this.#run(call, () => this.#renew(leaseOf(sessionId))),
+      this.#isVersionAccepted || !this.#caveat || this.#checkVersion(call),
+    ]);
+    return ttlSeconds > 0 && isAccepted ? { ttlMs: ttlSeconds * 1_000 } : "expired";
   }
 
   async closeSession(sessionId: string, call?: StoreCall): Promise<void> {
@@ -312,26 +321,20 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
   }
 
   /**
-   * Rejects a version that can admit two holders, unless the cluster has a single member, whose
-   * leader is never replaced. The version stays unknown if the client has no `maintenance` API, or
-   * if only etcd's root user may call it.
+   * Returns false for a version that can admit two holders, unless the cluster still has a single
+   * member, whose leader is never replaced. The version stays unknown if the client has no
+   * `maintenance` API, or if only etcd's root user may call it.
    */
-  async #checkVersion(call: StoreCall | undefined): Promise<void> {
+  async #checkVersion(call: StoreCall | undefined): Promise<boolean> {
     const { maintenance, cluster } = this.#client;
-    if (!maintenance || !cluster) return;
+    if (!maintenance || !cluster) return true;
     // If the server is down, the concurrent lease request reports the error.
     const status = await this.#run(call, () => maintenance.status()).catch(() => undefined);
-    if (!status) return;
-    const caveat = caveatOf(status.version);
-    if (caveat) {
-      const { members } = await this.#run(call, () => cluster.memberList({}));
-      if (members.length > 1 && !this.#allowUnsafeVersion) {
-        const optOut = "To accept the risk, pass allowUnsafeVersion: true to createEtcdStore";
-        throw new StoreError("unsupported", `${caveat}. ${optOut}`);
-      }
-      this.#guarantees = { ...this.#guarantees, quorum: false, caveat };
-    }
-    this.#isVersionAccepted = true;
+    if (!status) return true;
+    this.#caveat = caveatOf(status.version);
+    this.#isVersionAccepted = !this.#caveat || this.#allowUnsafeVersion;
+    if (this.#isVersionAccepted) return true;
+    return (await this.#run(call, () => cluster.memberList({}))).members.length === 1;
   }
 
   /**

@@ -17,8 +17,8 @@ import type { StoreCall } from "../store/coordination-store.ts";
 export interface OnceOptions extends WaitOptions {
   /**
    * Records the tick before the body starts, so that no instance starts it again, even if the body
-   * throws or its process crashes. Such a tick stays unfinished. On Redis, the call rejects with
-   * `refused` unless the store has `allowLostTicks`.
+   * throws or its process crashes. Such a tick stays unfinished. On Redis, and on PostgreSQL with an
+   * asynchronous `failover`, the call rejects with `refused` unless the store has `allowLostTicks`.
    *
    * @default false
    */
@@ -57,8 +57,6 @@ export async function runOnce<R>(
 ): Promise<OnceResult<R>> {
   const { atMostOnce = false, ...options } = validate.options("once", given, ONCE_RULES);
   requireRecords(env);
-  const { atMostOnceRefusal } = env.store;
-  if (atMostOnce && atMostOnceRefusal) throw new LockError("refused", atMostOnceRefusal);
   let result: OnceResult<R> | undefined;
   // `isFinished` is set if the body returned without a way of noticing that its lock was lost. Only
   // then is its work known to be complete, so that the tick may be recorded late.
@@ -70,6 +68,9 @@ export async function runOnce<R>(
   };
   try {
     await mutex.run(async (held) => {
+      // Not before the wait, because a store learns its server's settings from its sessions.
+      const { atMostOnceRefusal } = env.store;
+      if (atMostOnce && atMostOnceRefusal) throw new LockError("refused", atMostOnceRefusal);
       progress.wasHeld = true;
       result = await runUnlessRecorded(env, held, tick, observed, atMostOnce);
     }, options);

@@ -37,6 +37,12 @@ export interface PostgresStoreOptions extends BackendOptions {
    */
   readonly failover?: "none" | "synchronous" | "asynchronous";
   /**
+   * Accepts `atMostOnce` in `locks.once` although a failover can start a tick twice.
+   *
+   * @default false
+   */
+  readonly allowLostTicks?: boolean;
+  /**
    * Maximum number of connections that the store opens for queries, in addition to those of your
    * pool. With 2 or more, one is reserved for renewals. `LISTEN` uses one further connection.
    *
@@ -79,6 +85,7 @@ export const OPTION_RULES: OptionRules<PostgresStoreOptions> = {
   schema: SCHEMA_RULE,
   createSchema: is.boolean,
   failover: is.oneOf("none", "synchronous", "asynchronous"),
+  allowLostTicks: is.boolean,
   maxConnections: is.integer({ min: 1 }),
   listen: is.boolean,
 };

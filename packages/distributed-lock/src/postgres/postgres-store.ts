@@ -33,6 +33,8 @@ const DEFAULT_MAX_CONNECTIONS = 4;
 /** Each place takes an advisory lock, and `max_locks_per_transaction` is 64 by default. */
 const MAX_PLACES_PER_TRANSACTION = 32;
 
+const HAS_STANDBY = "current_setting('synchronous_standby_names') <> ''";
+
 /** Implements each operation as one call of a function in `schema.ts`. */
 export class PostgresStore implements CoordinationStore, AsyncDisposable {
   readonly #settings: ConnectionSettings;
@@ -42,7 +44,10 @@ export class PostgresStore implements CoordinationStore, AsyncDisposable {
   readonly #schema: string;
   readonly #createSchema: boolean;
   readonly #maxConnections: number;
-  #guarantees: Guarantees;
+  readonly #failover: PostgresStoreOptions["failover"];
+  readonly #allowLostTicks: boolean | undefined;
+  /** Whether a synchronous standby was configured when a session was last opened or renewed. */
+  #hasStandby = true;
   #listener: Listener | undefined;
   /** Whether to use `LISTEN`. Unless it is configured, the first connection decides. */
   #listens: boolean | undefined;
@@ -63,21 +68,36 @@ export class PostgresStore implements CoordinationStore, AsyncDisposable {
     this.#createSchema = createSchema;
     this.#maxConnections = maxConnections;
     this.#listens = options.listen;
-    this.#guarantees = {
-      fencing: failover !== "asynchronous",
-      fifo: true,
-      quorum: failover === "synchronous",
-      clockDependent: true,
-    };
+    this.#failover = failover;
+    this.#allowLostTicks = options.allowLostTicks;
   }
 
   get guarantees(): Guarantees {
-    return this.#guarantees;
+    const quorum = this.#failover === "synchronous" && this.#hasStandby;
+    const fencing = quorum || this.#failover === "none";
+    const guarantees = { fencing, fifo: true, quorum, clockDependent: true };
+    if (fencing || this.#failover === "asynchronous") return guarantees;
+    const caveat = 'failover is "synchronous", but synchronous_standby_names is empty';
+    return { ...guarantees, caveat };
+  }
+
+  get atMostOnceRefusal(): string | undefined {
+    const { fencing, caveat = 'failover is "asynchronous"' } = this.guarantees;
+    if (fencing || this.#allowLostTicks) return undefined;
+    return (
+      `PostgreSQL cannot guarantee atMostOnce, because ${caveat}. Pass failover: "none" to ` +
+      "createPostgresStore if no standby can take over, or allowLostTicks: true to accept the risk"
+    );
   }
 
   async openSession(ttlMs: number, call?: StoreCall): Promise<StoreSession> {
     const id = randomUUID();
-    await this.#call("open_session", [id, ttlMs], isAnything, call);
+    const opening = `${this.#schema}.open_session(${literal(id)}, ${literal(ttlMs)})`;
+    const query = `SELECT json_agg(${HAS_STANDBY})::text AS json FROM ${opening}`;
+    const [hasStandby] = await this.#calls.run(call, async () =>
+      parseJson(await this.#pool.query(query), isBoolean),
+    );
+    this.#hasStandby = hasStandby!;
     this.#pool.keepOpenFor(ttlMs);
     return { id, ttlMs };
   }
@@ -87,14 +107,16 @@ export class PostgresStore implements CoordinationStore, AsyncDisposable {
     // The schema may be from an earlier release, so this reads the table instead of a new function.
     const own = `(SELECT queue, id FROM ${this.#schema}.contenders WHERE session_id = ${id})`;
     const query = selectJson(`(
-      SELECT ttl AS "ttlMs", (${selectJson(own)})::json AS contenders
+      SELECT ttl AS "ttlMs", (${selectJson(own)})::json AS contenders, ${HAS_STANDBY} AS "hasStandby"
       FROM ${this.#schema}.keep_alive(${id}) AS ttl WHERE ttl IS NOT NULL)`);
     const [renewal] = await this.#calls.run(call, async () =>
       parseJson(await this.#pool.query(query, "renewal"), isRenewal),
     );
     if (!renewal) return "expired";
+    const { hasStandby, ...renewed } = renewal;
+    this.#hasStandby = hasStandby;
     this.#pool.keepOpenFor(renewal.ttlMs);
-    return renewal;
+    return renewed;
   }
 
   async closeSession(sessionId: string, call?: StoreCall): Promise<void> {
@@ -245,10 +267,6 @@ export class PostgresStore implements CoordinationStore, AsyncDisposable {
       throw new StoreError("unreachable", `${message}; check its locks and synchronous standbys`);
     }
     this.#listens ??= server.isDirect;
-    if (this.#guarantees.quorum && !server.hasSynchronousStandby) {
-      const caveat = 'failover is "synchronous", but synchronous_standby_names is empty';
-      this.#guarantees = { ...this.#guarantees, fencing: false, quorum: false, caveat };
-    }
     this.#canDecide = true;
     if (!this.#createSchema) return;
     if (server.schema === "missing") await connection.query(schemaOf(this.#schema));
@@ -290,7 +308,7 @@ function isStanding(item: unknown): item is { ref: string; ahead: string[] } {
   return hasRef(item) && Array.isArray(Reflect.get(item, "ahead"));
 }
 
-function isRenewal(item: unknown): item is Exclude<Renewal, "expired"> {
+function isRenewal(item: unknown): item is Exclude<Renewal, "expired"> & { hasStandby: boolean } {
   const { ttlMs, contenders } = Object(item) as Record<string, unknown>;
   return typeof ttlMs === "number" && Array.isArray(contenders) && contenders.every(isPlace);
 }

@@ -22,9 +22,9 @@ export function isRefusal(error: unknown): boolean {
   return code === "08P01" ? PGBOUNCER_MESSAGES.test(message) : PERMANENT_CODES.test(code);
 }
 
-/** Returns whether the server is a standby, or its transactions are read-only. */
+/** Returns whether the server is a standby, is set to be read-only, or has a full disk. */
 export function isReadOnly(error: unknown): boolean {
-  return codeOf(error) === "25006";
+  return ["25006", "53100"].includes(codeOf(error) ?? "");
 }
 
 /** Returns whether a function or table is missing, or the role has no privilege on it. */

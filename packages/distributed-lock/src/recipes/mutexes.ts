@@ -23,8 +23,8 @@ export interface HeldMutexes extends AsyncDisposable {
   /** Same as `Mutexes.names`. */
   readonly names: readonly string[];
   /**
-   * Aborts with an `AbortError` at the release, or with a `LockLost` when any name is lost. The
-   * other names then stay held until the release.
+   * Same as `HeldLock.signal`. It aborts when any name is lost, and the others then stay held until
+   * the release.
    */
   readonly signal: AbortSignal;
   /** The earliest `HeldLock.validUntil` of all names. */

@@ -52,6 +52,7 @@ export class QueueLock implements Lock {
 
   async acquire(options?: WaitOptions): Promise<HeldLock> {
     const hold = this.#orTimeout(await this.#wait("acquire", options));
+    hold.abortsAtDisposal = this.kind === "election";
     traceHold(this.kind, hold);
     return hold.handle;
   }

@@ -87,7 +87,7 @@ export class Handles implements HeldMutexes {
     for (const hold of holds) {
       hold.onEnded(() => {
         this.#firstEnded ??= hold;
-        this.#controller?.abort(this.#firstEnded.signal.reason);
+        this.#forwardAbort();
       });
     }
   }
@@ -99,7 +99,7 @@ export class Handles implements HeldMutexes {
 
   get signal(): AbortSignal {
     this.#controller ??= new AbortController();
-    if (this.#firstEnded) this.#controller.abort(this.#firstEnded.signal.reason);
+    this.#forwardAbort();
     return this.#controller.signal;
   }
 
@@ -123,10 +123,15 @@ export class Handles implements HeldMutexes {
   }
 
   release(): Promise<void> {
-    return Hold.releaseAll(this.#holds);
+    return Hold.releaseAll(this.#holds, false);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    return this.release().catch(() => {});
+    return Hold.releaseAll(this.#holds, true).catch(() => {});
+  }
+
+  #forwardAbort(): void {
+    if (this.#controller && this.#firstEnded?.signal.aborted)
+      this.#controller.abort(this.#firstEnded.signal.reason);
   }
 }

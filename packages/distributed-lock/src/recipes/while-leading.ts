@@ -78,7 +78,10 @@ async function lead(
     await body(held);
     await ended;
   } catch (error) {
-    if (held.isValid && !signal.aborted) return { error };
+    if (held.isValid && !signal.aborted) {
+      await held.release().catch(() => {}); // Aborts the signal, unlike a return.
+      return { error };
+    }
     if (!reportsAbort(error, signal)) {
       const message = `the leader of "${name}" failed after its term had ended: ${messageOf(error)}`;
       emitWarning("QUORATE_LOCK_LEADER_FAILED", message, { lock: name, err: error });

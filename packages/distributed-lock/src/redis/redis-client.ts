@@ -73,15 +73,16 @@ export interface SubscriberAdapter {
 
 /**
  * Matches errors that a retry cannot fix. Redis starts every error with a code, including errors
- * from scripts. Codes that are not listed, such as `LOADING`, `BUSY`, `OOM`, `MISCONF`, `TRYAGAIN`
+ * from scripts. Codes that are not listed, such as `LOADING`, `BUSY`, `TRYAGAIN`
  * and `CLUSTERDOWN`, are temporary. `MOVED` means that a standalone client is connected to a
  * cluster. "Can't execute" and "subscriber mode" mean that the client has subscriptions.
  */
 const PERMANENT_ERROR =
   /^(NOPERM|NOAUTH|WRONGPASS|NOPROTO|WRONGTYPE|MOVED|CROSSSLOT|ERR unknown command|ERR Can't execute|(ERR |NOPERM )?(ACL failure|The user executing the script can't)|The client is closed|Connection in subscriber mode)/;
 
+/** Returns whether the server rejects writes: as a replica, or with its memory or disk full. */
 export function isReadOnly(error: unknown): boolean {
-  return messageOf(error).startsWith("READONLY");
+  return /^(READONLY|OOM|MISCONF)/.test(messageOf(error));
 }
 
 export function isRefusal(error: unknown): boolean {

@@ -29,7 +29,6 @@ import { StoreError } from "../store/store-error.ts";
 import { adaptClient } from "./adapt-client.ts";
 import { Bursts } from "./bursts.ts";
 import { type ConnectionErrors, trackConnectionErrors } from "./connection-errors.ts";
-import { EvictionCheck } from "./eviction-check.ts";
 import { type ClientAdapter, isReadOnly, isRefusal } from "./redis-client.ts";
 import { RedisKeys } from "./redis-keys.ts";
 import {
@@ -42,6 +41,7 @@ import {
   parsePresence,
   parseString,
   parseStrings,
+  parseWithPolicy,
   ROLE_LETTERS,
   toContender,
 } from "./replies.ts";
@@ -76,11 +76,11 @@ export interface RedisStoreOptions extends BackendOptions {
    */
   readonly prefix?: string;
   /**
-   * The reaction to a server with an `allkeys-*` eviction policy, or whose policy cannot be read.
-   * Evicting a held lock lets a second holder in. The policy is checked each time a session is
-   * opened, and `guarantees.caveat` describes the risk in both modes.
+   * The reaction to a server with an `allkeys-*` eviction policy. Evicting a held lock lets a second
+   * holder in. The policy is read whenever a session is opened or renewed. `guarantees.caveat`
+   * describes the risk in both modes, and also reports a policy that cannot be read.
    *
-   * - `reject`: open no session, so that acquiring a lock rejects with `refused`.
+   * - `reject`: holders lose their locks, and acquiring one rejects with `refused`.
    * - `allow`: grant locks anyway.
    *
    * @default "reject"
@@ -115,6 +115,16 @@ const AT_MOST_ONCE_REFUSAL =
   "Redis cannot guarantee atMostOnce, because a crash or failover can lose the record of a started " +
   "tick. Use another store, or pass allowLostTicks: true to createRedisStore to accept the risk";
 
+/** The `volatile-*` policies evict only keys with a TTL, of which none decides who holds a lock. */
+function evictionCaveat(policy: string): string | undefined {
+  if (policy === "noeviction" || policy.startsWith("volatile-")) return undefined;
+  const risk = "evict a held lock when it runs out of memory, which lets a second holder in";
+  return policy === "unknown"
+    ? `Redis may ${risk}: its maxmemory-policy could not be read. Allow the INFO command`
+    : `Redis can ${risk}: its maxmemory-policy is ${policy}. Set it to noeviction or volatile-lru, ` +
+        "or store the locks on another server";
+}
+
 /** A `CoordinationStore` on one Redis primary, or on one shard of a cluster. */
 export class RedisStore implements CoordinationStore, AsyncDisposable {
   readonly atMostOnceRefusal: string | undefined;
@@ -123,9 +133,11 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
   readonly #calls: BackendCalls;
   readonly #bursts = new Bursts((requests: readonly JoinRequest[]) => this.#joinBurst(requests));
   readonly #keys: RedisKeys;
-  readonly #eviction: EvictionCheck;
+  readonly #eviction: "reject" | "allow";
   readonly #polls: SharedPolls;
   readonly #subscriptions: Subscriptions;
+  /** The eviction policy when a session was last opened or renewed. */
+  #policy = "noeviction";
 
   constructor(
     client: ErrorEmitter,
@@ -139,7 +151,7 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     this.#errors = trackConnectionErrors(client);
     this.#calls = new BackendCalls(clock, backendTimeouts(checked), isRefusal, isReadOnly);
     this.#keys = new RedisKeys(checked.prefix ?? "quorate:locks");
-    this.#eviction = new EvictionCheck(checked.eviction ?? "reject");
+    this.#eviction = checked.eviction ?? "reject";
     this.#polls = new SharedPolls(clock, (queue, refs) => this.#pollAll(queue, refs));
     this.#subscriptions = new Subscriptions(this.#client, clock, async () =>
       parseString(await this.#run(READ_CHANNEL_PREFIX, [this.#keys.deadlines], [])),
@@ -147,7 +159,14 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
   }
 
   get guarantees(): Guarantees {
-    return this.#eviction.guarantees;
+    const caveat = evictionCaveat(this.#policy);
+    return {
+      fencing: false,
+      fifo: true,
+      quorum: false,
+      clockDependent: true,
+      ...(caveat && { caveat }),
+    };
   }
 
   get connectionError(): string | undefined {
@@ -157,10 +176,14 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
   async openSession(ttlMs: number, call?: StoreCall): Promise<StoreSession> {
     const id = globalThis.crypto.randomUUID();
     const grantedMs = Math.ceil(ttlMs);
-    const values = [id, String(grantedMs), this.#eviction.mode];
+    const values = [id, String(grantedMs), this.#eviction];
     const reply = await this.#run(OPEN_SESSION, this.#keys.forSession(id), values, call);
-    const [policy = "unknown", ...expired] = parseStrings(reply);
-    this.#eviction.observe(policy);
+    const [policy, ...expired] = parseWithPolicy(reply);
+    this.#policy = policy;
+    if (this.#eviction === "reject" && policy.startsWith("allkeys-")) {
+      const optOut = 'To accept the risk, pass eviction: "allow" to createRedisStore';
+      throw new StoreError("unsupported", `${evictionCaveat(policy)}. ${optOut}`);
+    }
     // Cleanup runs in the background. If it fails, the next session that is opened repeats it.
     for (const sessionId of expired) void this.closeSession(sessionId).catch(() => {});
     return { id, ttlMs: grantedMs };
@@ -168,7 +191,9 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
 
   async keepAlive(sessionId: string, call?: StoreCall): Promise<Renewal> {
     const keys = this.#keys.forRenewal(sessionId);
-    const [ttl, ...places] = parseStrings(await this.#run(KEEP_ALIVE, keys, [sessionId], call));
+    const reply = await this.#run(KEEP_ALIVE, keys, [sessionId, this.#eviction], call);
+    const [policy, ttl, ...places] = parseWithPolicy(reply);
+    this.#policy = policy;
     if (ttl === undefined) return "expired";
     const contenders = places.map(parsePair).map(([id, queue]) => ({ queue, id }));
     return { ttlMs: parseInteger(ttl), contenders };

@@ -107,6 +107,13 @@ export function parseInteger(reply: unknown): number {
   throw unexpected("an integer", reply);
 }
 
+/** Parses a reply that starts with the eviction policy. */
+export function parseWithPolicy(reply: unknown): readonly [string, ...string[]] {
+  const [policy = "", ...rest] = parseStrings(reply);
+  if (/^[\w-]+$/.test(policy)) return [policy, ...rest];
+  throw unexpected("an eviction policy", reply);
+}
+
 /** Splits an entry or a place at its first line break. */
 export function parsePair(text: string): [string, string] {
   const end = text.indexOf("\n");

@@ -220,20 +220,21 @@ export function describeRun(refs: readonly string[]): string[] {
 export const READ_CHANNEL_PREFIX: Script = script(`return ${CHANNEL_PREFIX}`);
 
 /**
- * Returns the server's eviction policy, followed by expired sessions that need cleaning up. The
- * policy is `noeviction` if there is no memory limit, and `unknown` if `INFO` is not allowed.
- * In strict mode, the session is opened only under `noeviction` or a `volatile-*` policy.
+ * Reads the eviction policy: `noeviction` if there is no memory limit, and `unknown` if `INFO` is not
+ * allowed. With `reject` as the last argument, the script returns only an `allkeys-*` policy.
  */
-export const OPEN_SESSION: Script = script(`${CLOCK}
-local session, ttl, isStrict = ARGV[1], ARGV[2], ARGV[3] == 'reject'
+const CHECK_POLICY = `
 local policy = 'unknown'
 local memory = redis.pcall('INFO', 'memory')
 if type(memory) == 'string' then
   policy = string.match(memory, 'maxmemory_policy:([%w-]+)') or policy
   if string.match(memory, '%smaxmemory:0%s') then policy = 'noeviction' end
 end
-local isSafe = policy == 'noeviction' or string.match(policy, '^volatile%-')
-if isStrict and not isSafe then return { policy } end
+if ARGV[#ARGV] == 'reject' and string.match(policy, '^allkeys%-') then return { policy } end`;
+
+/** Returns the eviction policy, followed by expired sessions that need cleaning up. */
+export const OPEN_SESSION: Script = script(`${CLOCK}${CHECK_POLICY}
+local session, ttl = ARGV[1], ARGV[2]
 local reply = redis.call('ZRANGEBYSCORE', deadlines, '-inf', now, 'LIMIT', 0, ${MAX_EXPIRED_SESSIONS})
 redis.call('SET', KEYS[2], ttl, 'PX', ttl)
 redis.call('ZADD', deadlines, now + ttl, session)
@@ -242,23 +243,24 @@ return reply
 `);
 
 /**
- * Renews a session. Returns its TTL followed by its places, or an empty array if it has expired.
+ * Renews a session. Returns the eviction policy and, unless it has expired, its TTL and its places.
  *
  * A `volatile-*` policy can evict the key with the TTL. The session then cannot be renewed, but its
  * deadline stays, because the holder relies on it until this reply arrives.
  */
-export const KEEP_ALIVE: Script = script(`${CLOCK}${SESSION_FUNCTIONS}
+export const KEEP_ALIVE: Script = script(`${CLOCK}${SESSION_FUNCTIONS}${CHECK_POLICY}
 local session = ARGV[1]
 if remainingMs(session) <= 0 then
   redis.call('ZADD', deadlines, 'XX', 0, session)
-  return {}
+  return { policy }
 end
 local ttl = redis.call('GET', KEYS[2])
-if not ttl then return {} end
+if not ttl then return { policy } end
 redis.call('PEXPIRE', KEYS[2], ttl)
 redis.call('ZADD', deadlines, now + ttl, session)
 local reply = redis.call('SMEMBERS', KEYS[3])
 table.insert(reply, 1, ttl)
+table.insert(reply, 1, policy)
 return reply
 `);
 

@@ -3,7 +3,7 @@ import { emitWarning, Listeners, tryToLog } from "@quorate/runtime/internal";
 import { is } from "@quorate/runtime/options/internal";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { Canceller, NOT_NEEDED, pause } from "../cancellation.ts";
-import type { SessionCore, SessionEffect } from "../core/session-core.ts";
+import type { SessionCore, SessionEffect, SessionTimes } from "../core/session-core.ts";
 import { SessionPlaces } from "../core/session-places.ts";
 import type { LockEnv } from "../lock-env.ts";
 import type { LockError, LossCause } from "../lock-error.ts";
@@ -51,6 +51,10 @@ export class DrivenSession implements LockSession {
 
   get state(): "safe" | "jeopardy" | "ended" {
     return this.#isClosed ? "ended" : this.#core.state;
+  }
+
+  get times(): SessionTimes {
+    return this.#core.times;
   }
 
   get validUntil(): number {
