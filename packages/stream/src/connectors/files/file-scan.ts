@@ -30,6 +30,8 @@ interface Inspection {
   readonly seen: ReadonlyMap<string, SeenFile>;
   readonly unchanged: ReadonlyMap<string, KnownFile>;
   readonly loose: ReadonlyMap<string, KnownFile>;
+  /** The present and the first names of the files with positions. */
+  readonly knownLogs: ReadonlySet<string>;
   /** The names of each log's rotated files, except for archives. */
   readonly rotations: ReadonlyMap<string, readonly string[]>;
 }
@@ -109,7 +111,8 @@ export class FileScan {
     for (const { name, logs } of listed.values())
       if (unchanged.has(name) || seen.get(name)?.isArchive === false)
         for (const log of logs) rotations.getOrInsert(log, []).push(name);
-    const inspection = { seen, unchanged, loose: looseByName, rotations };
+    const knownLogs = new Set(known.flatMap(({ name, position }) => [name, position.rotatedFrom ?? name]));
+    const inspection = { seen, unchanged, loose: looseByName, rotations, knownLogs };
     const bySplit = new Map(loose.map((file) => [file.split, file]));
     const files: SeenFile[] = [];
     for (const file of seen.values()) {
@@ -231,7 +234,7 @@ export class FileScan {
  * log before the truncation. Any two other files with equal content are two files.
  */
 function mayBeCopyOf(file: SeenFile, inspection: Inspection): ReadonlySet<string> {
-  const { seen, unchanged, loose } = inspection;
+  const { seen, unchanged, knownLogs } = inspection;
   const { name, entry, isSelected, logs } = file;
   const plain = uncompressedName(name);
   const names = new Set(plain === name ? [`${plain}.gz`, `${plain}.zst`] : [plain]);
@@ -240,7 +243,7 @@ function mayBeCopyOf(file: SeenFile, inspection: Inspection): ReadonlySet<string
     const { createdAtMs = -Infinity } = seen.get(log)?.entry ?? unchanged.get(log)?.position ?? {};
     const isEarlier = (entry.modifiedAtMs ?? Infinity) < createdAtMs;
     // A selected file such as `app-2.log` is another log. Rotators add a date, or `.2`.
-    const isRotation = (unchanged.has(log) || loose.has(log)) && /0000|\.0/.test(shapeOf(name));
+    const isRotation = knownLogs.has(log) && /0000|\.0/.test(shapeOf(name));
     if (!isEarlier && (!isSelected || isRotation)) names.add(log);
   }
   return names;

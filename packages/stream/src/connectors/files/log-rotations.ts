@@ -67,7 +67,7 @@ export class Rotations {
    */
   markTornLines(assigned: readonly Assignment[]): readonly Assignment[] {
     const logOf = ({ file, position }: Assignment): string =>
-      position.rotatedFrom ?? file.logs.find((log) => this.#loose.has(log)) ?? file.name;
+      position.rotatedFrom ?? file.logs.find((log) => this.#loose.has(log) || this.#shapes.has(log)) ?? file.name;
     const torn = [...this.#unchanged.values(), ...assigned].some(
       (each) => each.position.isTorn || ("file" in each && each.file.endsInLine),
     );
@@ -89,11 +89,10 @@ export class Rotations {
         const previous = before.findLast(({ modifiedAtMs = 0 }) => modifiedAtMs <= timeOf(each));
         const isNew = position.at === 0 && !position.inside;
         const isEnded = position.last || /^0[ad]/.test(files[at + 1]?.file.start.head ?? "");
-        marked.set(each, {
-          ...position,
-          isTorn: position.isTorn || (isCut && file.endsInLine && !isEnded),
-          startsInLine: isNew && previous ? previous.isTorn : position.startsInLine,
-        });
+        const isTorn = position.isTorn || (isCut && file.endsInLine && !isEnded);
+        const startsInLine = isNew && previous ? previous.isTorn : position.startsInLine;
+        const isCopy = (isTorn || startsInLine) && file.name !== log && position.head !== "";
+        marked.set(each, { ...position, isTorn, startsInLine, ...(isCopy && { rotatedFrom: log }) });
         if (position.head !== "") before.push(marked.get(each)!);
       }
     }
