@@ -111,7 +111,9 @@ export class FileScan {
     for (const { name, logs } of listed.values())
       if (unchanged.has(name) || seen.get(name)?.isArchive === false)
         for (const log of logs) rotations.getOrInsert(log, []).push(name);
-    const knownLogs = new Set(known.flatMap(({ name, position }) => [name, position.rotatedFrom ?? name]));
+    const knownLogs = new Set(
+      known.flatMap(({ name, position }) => [name, position.rotatedFrom ?? name]),
+    );
     const inspection = { seen, unchanged, loose: looseByName, rotations, knownLogs };
     const bySplit = new Map(loose.map((file) => [file.split, file]));
     const files: SeenFile[] = [];

@@ -67,7 +67,9 @@ export class Rotations {
    */
   markTornLines(assigned: readonly Assignment[]): readonly Assignment[] {
     const logOf = ({ file, position }: Assignment): string =>
-      position.rotatedFrom ?? file.logs.find((log) => this.#loose.has(log) || this.#shapes.has(log)) ?? file.name;
+      position.rotatedFrom ??
+      file.logs.find((log) => this.#loose.has(log) || this.#shapes.has(log)) ??
+      file.name;
     const torn = [...this.#unchanged.values(), ...assigned].some(
       (each) => each.position.isTorn || ("file" in each && each.file.endsInLine),
     );
@@ -92,7 +94,12 @@ export class Rotations {
         const isTorn = position.isTorn || (isCut && file.endsInLine && !isEnded);
         const startsInLine = isNew && previous ? previous.isTorn : position.startsInLine;
         const isCopy = (isTorn || startsInLine) && file.name !== log && position.head !== "";
-        marked.set(each, { ...position, isTorn, startsInLine, ...(isCopy && { rotatedFrom: log }) });
+        marked.set(each, {
+          ...position,
+          isTorn,
+          startsInLine,
+          ...(isCopy && { rotatedFrom: log }),
+        });
         if (position.head !== "") before.push(marked.get(each)!);
       }
     }
