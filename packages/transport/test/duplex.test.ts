@@ -200,31 +200,33 @@ describe.each([
     },
   );
 
-  it.each<[string, (stream: TransportStream) => unknown, string?]>([
+  it.each<[string, (stream: TransportStream) => unknown]>([
     ["awaits a pipeline", (stream) => pipeline([DATA], toDuplex(stream))],
     ["only calls pipe", (stream) => void Readable.from([DATA]).pipe(toDuplex(stream))],
     ["has no duplex", (stream) => stream.write(DATA).then(() => stream.end())],
-    [
-      "reads only a request",
-      async (stream) => {
-        const duplex = toDuplex(stream);
-        await once(duplex, "data");
-        await pipeline([DATA], duplex);
-      },
-      "report.csv",
-    ],
-  ])("is released after a download from a handler that %s", async (_name, handle, request) => {
+  ])("is released after a download from a handler that %s", async (_name, handle) => {
     const { alice, bob } = await connect();
     bob.onStream("download", (_from, stream) => handle(stream));
     for (let count = 0; count < 3 * LIMITS.maxStreamsPerPeer; count++) {
       const client = toDuplex(await alice.openStream("bob", "download"));
       const closed = once(client, "close");
       const chunks: Buffer[] = [];
-      if (request) client.write(request);
       await pipeline(client, slowDisk(chunks));
       await closed;
       expect(DATA.equals(Buffer.concat(chunks))).toBe(true);
     }
+  });
+
+  it("carries a whole upload to a handler that ends its output first, and reads later", async () => {
+    const { alice, bob, roundTrip } = await connect();
+    const queued: TransportStream[] = [];
+    bob.onStream("upload", (_from, stream) => (queued.push(stream), stream.end()));
+    const client = toDuplex(await alice.openStream("bob", "upload"));
+    client.write("first, ");
+    await once(client.resume(), "end");
+    await roundTrip();
+    client.end("second");
+    expect(await text(queued[0])).toBe("first, second");
   });
 
   it.each([true, false])("carries a reply to a download (awaited: %s)", async (isAwaited) => {

@@ -13,8 +13,8 @@ const TOO_LATE = "the stream has ended; to reply this late, pass allowHalfOpen: 
  * does a lost connection, but input whose end has arrived can be read first.
  *
  * The output stays open until `end()`, so a reply can follow the end of the input. It ends
- * automatically if the stream's handler has read the whole input and finishes without any output,
- * and at the end of the input if the peer's handler has finished and left no reader.
+ * automatically only if it is unused and the whole input has been read: once the stream's handler
+ * finishes, or the peer's handler has finished and left no reader.
  * `allowHalfOpen: true` prevents both. With `false`, a duplex without output ends with its input.
  *
  * @throws {TransportError} `invalid-option`.
@@ -90,7 +90,8 @@ class StreamDuplex extends Duplex {
         if (!allowHalfOpen) this.#reportIfUnread(stream);
       };
       if (!allowHalfOpen) {
-        stream.onOutputUnread = () => this.#endIfOutputUnread(stream);
+        // Output that has started is never ended here: a late reader would take it as complete.
+        stream.onOutputUnread = () => void (stream.isOutputUnread && this.#endIfOneWay());
         this.once("end", stream.onOutputUnread);
       }
       void stream.closed.then((error) => {
@@ -189,12 +190,6 @@ class StreamDuplex extends Duplex {
     if (this.writableFinished) report();
     // Work that the handler has left behind may start to read once its output is complete.
     else this.once("finish", () => this.readableEnded || setImmediate(report));
-  }
-
-  #endIfOutputUnread(stream: WindowedStream): void {
-    if (!stream.isOutputUnread || !this.readableEnded || this.#hasSource || !this.writable) return;
-    this.allowHalfOpen = false;
-    this.end();
   }
 
   /**
