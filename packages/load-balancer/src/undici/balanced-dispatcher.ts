@@ -30,7 +30,7 @@ export interface BalancedDispatcherOptions extends BalanceOptions {
    * Dispatcher for requests to other hosts, such as the target of a redirect. `pool` does not apply
    * to them. Closing the balanced dispatcher does not close this one.
    *
-   * @default the process's global dispatcher if it is not a plain `Agent`, as with
+   * @default the process's global dispatcher if it is a proxy agent, as with
    * `NODE_USE_ENV_PROXY`; otherwise an `Agent` that uses HTTP/1.1, closed with this dispatcher
    */
   readonly external?: Pick<Dispatcher, "dispatch">;
@@ -104,7 +104,7 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
   /** Closing pools, and requests that have had to wait outside a pool. */
   readonly #pending = new Set<PendingWork>();
   readonly #unsubscribe: () => void;
-  readonly #inherited = inheritedDispatcher();
+  readonly #proxy = processProxy();
   #defaultExternal: Agent | undefined;
   #closed = false;
   #destroyed = false;
@@ -229,7 +229,8 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
   #sendExternal(request: Dispatcher.DispatchOptions, handler: CallerHandler): boolean {
     const { external } = this.#options;
     if (external) return external.dispatch(request, handler);
-    const dispatcher = this.#inherited ?? (this.#defaultExternal ??= new Agent({ allowH2: false }));
+    const proxy = this.#proxy?.closed || this.#proxy?.destroyed ? undefined : this.#proxy;
+    const dispatcher = proxy ?? (this.#defaultExternal ??= new Agent({ allowH2: false }));
     return dispatcher.dispatch(withOwnFormData(request), handler);
   }
 
@@ -274,12 +275,15 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
 /** The latest global dispatcher that was not a balanced one. */
 let processDispatcher: Dispatcher | undefined;
 
-/** Returns the dispatcher that the process has chosen for its requests, such as a proxy's. */
-function inheritedDispatcher(): Dispatcher | undefined {
+/**
+ * Returns the proxy agent that the process has chosen for its requests. Other dispatchers are not
+ * used, because one such as a `RetryAgent` may wrap a balanced dispatcher that is being replaced.
+ */
+function processProxy(): (Dispatcher & { closed?: boolean; destroyed?: boolean }) | undefined {
   const current = getGlobalDispatcher();
   if (!(current instanceof PooledDispatcher)) processDispatcher = current;
-  // The default one may belong to Node's copy of undici, so `instanceof` would miss it.
-  return processDispatcher?.constructor.name === "Agent" ? undefined : processDispatcher;
+  // The agent may belong to Node's copy of undici, so `instanceof` would miss it.
+  return processDispatcher?.constructor.name.endsWith("ProxyAgent") ? processDispatcher : undefined;
 }
 
 function promiseOrCallback(

@@ -1,6 +1,9 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { expect, it } from "vitest";
+import { EnvHttpProxyAgent, getGlobalDispatcher, RetryAgent, setGlobalDispatcher } from "undici";
+import { expect, it, onTestFinished } from "vitest";
+import { createLoadBalancer } from "../../src/index.ts";
+import { createBalancedDispatcher } from "../../src/undici/index.ts";
 import { deadPort, serve } from "./test-server.ts";
 
 it("as the global dispatcher, it sends requests for other hosts through the environment's proxy", async () => {
@@ -30,4 +33,20 @@ it("as the global dispatcher, it sends requests for other hosts through the envi
     { cwd: import.meta.dirname, env },
   );
   expect(stdout).toBe("service\nproxy\n".repeat(2));
+});
+
+it.each([
+  ["a proxy agent", () => new EnvHttpProxyAgent()],
+  ["a wrapper of a balanced one", (balancer) => new RetryAgent(createBalancedDispatcher(balancer))],
+])("a dispatcher reaches other hosts after it replaces and closes %s", async (_name, create) => {
+  const original = getGlobalDispatcher();
+  onTestFinished(() => setGlobalDispatcher(original));
+  const other = await serve((_, response) => response.end("other"));
+  const balancer = createLoadBalancer({ endpoints: [`http://127.0.0.1:${await deadPort()}`] });
+  const replaced = create(balancer);
+  setGlobalDispatcher(replaced);
+  await using dispatcher = createBalancedDispatcher(balancer, { origins: ["http://orders"] });
+  setGlobalDispatcher(dispatcher);
+  await replaced.close();
+  expect(await (await fetch(`http://127.0.0.1:${other.port}`)).text()).toBe("other");
 });
