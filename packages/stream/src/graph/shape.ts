@@ -35,8 +35,9 @@ export function shapeOf(graph: Graph): Shape {
 
 /**
  * Returns the IDs that `graph` has generated for a node that may not be the one with that ID in
- * `before`. Functions cannot be compared, so a node is the same if the shape is unchanged, or if in
- * both shapes it is the only one of its kind that feeds the same sinks and named operators.
+ * `before`. Functions cannot be compared, so a node is the same if the shape is unchanged, if it
+ * feeds a sink or named operator whose whole upstream shape is unchanged, or if in both shapes it is
+ * the only one of its kind that feeds the same sinks and named operators.
  */
 export function ambiguousIds(before: Shape, graph: Graph): readonly string[] {
   const now = shapeOf(graph);
@@ -48,9 +49,19 @@ export function ambiguousIds(before: Shape, graph: Graph): readonly string[] {
   const common = graph.filter(({ id }) => oldLinks.has(id) && newLinks.has(id));
   const fixed = new Set(common.filter((node) => !node.hasDefaultId).map(({ id }) => id));
   const [oldRoles, newRoles] = [uniqueRoles(before, fixed), uniqueRoles(now, fixed)];
+  const intact = new Set<string>();
+  for (const { id, inputs } of now) {
+    const isIntact =
+      oldLinks.get(id) === newLinks.get(id) && inputs.every((one) => intact.has(one));
+    if (isIntact) intact.add(id);
+  }
+  const anchored = intact.intersection(fixed);
+  for (const { id, inputs } of now.toReversed()) {
+    if (anchored.has(id)) for (const input of inputs) anchored.add(input);
+  }
   const isAmbiguous = ({ id, kind }: GraphNode): boolean => {
     if (kind === "union") return oldLinks.get(id) !== newLinks.get(id);
-    if (isUnchanged || !oldLinks.has(id)) return false;
+    if (isUnchanged || anchored.has(id) || !oldLinks.has(id)) return false;
     return !oldRoles.has(id) || oldRoles.get(id) !== newRoles.get(id);
   };
   return graph.filter((node) => node.hasDefaultId && isAmbiguous(node)).map(({ id }) => id);
