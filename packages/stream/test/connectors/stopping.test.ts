@@ -1,6 +1,7 @@
-import { once } from "node:events";
+import { EventEmitter, on, once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { PassThrough } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
@@ -66,6 +67,20 @@ describe("stop()", () => {
       expect(await run.done).toBe("stopped");
       expect(sink.committed).toEqual(Array.from({ length: taken }, (_value, at) => at + 1));
     });
+  });
+
+  it.each<[string, (signal: AbortSignal) => Source<unknown>]>([
+    ["an iterable", (signal) => iterableSource(on(new EventEmitter(), "order", { signal }))],
+    ["a stream", (signal) => linesSource(new PassThrough({ signal }))],
+  ])("succeeds if the program then aborts %s", async (_, create) => {
+    const closed = new AbortController();
+    const pipeline = createPipeline().from(create(closed.signal)).to(new MemorySink(), "out");
+    const run = runPipeline(pipeline, { checkpointIntervalMs: 3_600_000 });
+    await expect.poll(() => run.savepoint({ write: async () => {} }).then(() => true)).toBe(true);
+    await setImmediate();
+    const stopped = run.stop();
+    closed.abort();
+    expect(await stopped).toBe("stopped");
   });
 
   it("reports half a line, and a value that arrives after it", async () => {

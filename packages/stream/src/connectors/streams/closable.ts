@@ -8,8 +8,8 @@ export type Chunks<C> = AsyncIterable<C> | Iterable<C>;
 const GRACE_MS = 250;
 
 /**
- * Wraps `input`, so that `intake` takes its values, and `signal` closes an iteration that has started. `return()` alone would wait
- * for a pending read of a stream, which may never end.
+ * Wraps `input`, so that `intake` takes its values, and `signal` closes an iteration that has
+ * started. `return()` alone would wait for a pending read of a stream, which may never end.
  */
 export function closedBy<Input extends Chunks<unknown>>(
   signal: AbortSignal,

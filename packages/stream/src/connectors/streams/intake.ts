@@ -30,12 +30,14 @@ export class Intake {
     return new Promise((resolve, reject) => {
       let timer: NodeJS.Timeout | undefined;
       this.#abandonRead = () => (timer = setTimeout(() => resolve(this.#cut()), graceMs));
-      next.then((result: Next) => {
+      const settle = (result: Next): void => {
         this.#abandonRead = undefined;
         clearTimeout(timer);
         if (this.isCut && !result.done) this.#warnOfLateValue();
         resolve(result);
-      }, reject);
+      };
+      // A program that shuts down may abort or destroy the input right after `stop()`.
+      next.then(settle, (error) => (this.isStopped ? settle(this.#cut()) : reject(error)));
     });
   }
 
