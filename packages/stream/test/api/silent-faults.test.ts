@@ -380,6 +380,17 @@ describe.each([[[1, 2, 3]], [[2, 1, 3]], [[3, 1, 2]]])(
   },
 );
 
+it.each<(value: number, index: number) => unknown[]>([
+  (value, index) => [value + index],
+  (value, index) => (index > 0 ? [value] : []),
+  (value, index) => [{ value, index }],
+  (_value, index) => [index],
+])("flatMap ends the run if it takes emit for an index: %s", async (transform) => {
+  await expect(collect(from([1]).flatMap(transform as never), { onError: "skip" })).rejects.toThrow(
+    "its second parameter is the function emit",
+  );
+});
+
 describe("options that would change the result", () => {
   it.each<[string, () => unknown]>([
     ["keep", () => timed([]).deduplicate({ keep: "frist" as never })],

@@ -1,4 +1,4 @@
-import { rejectPromise } from "../../base/check-results.ts";
+import { programError, rejectPromise } from "../../base/check-results.ts";
 import { formatValue } from "../../base/check-values.ts";
 import { StreamError } from "../../base/stream-error.ts";
 import type { Channel } from "../channels/channel.ts";
@@ -58,13 +58,26 @@ export class FlatMapOperator<In, Out> extends Operator<In, Out> {
     this.#id = id;
     this.#transform = transform;
     this.#takesEmit = transform.length > 1;
-    this.#emit = (value) => this.next.record(value, this.#timestampMs);
+    const emit = (value: Out): void => this.next.record(value, this.#timestampMs);
+    this.#emit = Object.assign(emit, { [Symbol.toPrimitive]: () => this.#rejectEmitAsValue() });
   }
 
   record(value: In, timestampMs: number): void {
     if (!this.#takesEmit) return this.#emitReturned(value, timestampMs);
     this.#timestampMs = timestampMs;
-    rejectPromise(this.#id, this.#transform(value, this.#emit));
+    const returned = this.#transform(value, this.#emit);
+    if (returned === undefined) return;
+    rejectPromise(this.#id, returned);
+    const first: unknown = Array.isArray(returned) && returned[0];
+    if (first && [first, ...Object.values(first)].includes(this.#emit)) this.#rejectEmitAsValue();
+  }
+
+  /** Catches `(value, index) => [...]` once it computes with `emit` or puts it into a record. */
+  #rejectEmitAsValue(): never {
+    throw programError(
+      this.#id,
+      "its second parameter is the function emit, and no index or timestamp; call emit, or remove that parameter and return the records",
+    );
   }
 
   #emitReturned(value: In, timestampMs: number): void {
