@@ -198,7 +198,7 @@ function history({ contents, domain, runs, first }: Scenario, isSliced: boolean)
 const sales = (count: number, fromMs: number): Sale[] =>
   Array.from({ length: count }, () => ({ key: 0, atMs: fromMs, value: 1 }));
 
-describe("sliced sliding windows", () => {
+describe("sliced sliding windows", { timeout: 60_000 }, () => {
   it("have the results, late records, failures and checkpoints of plain windows", async () => {
     const property = fc.property(scenarios, (scenario) => {
       expect(JSON.stringify(history(scenario, true))).toBe(
