@@ -230,7 +230,8 @@ export class PipelineRun implements AsyncDisposable {
       if (end === "cancelled") return end;
       this.#stopTimer?.cancel();
       this.#finalMetrics = await attempt.metrics();
-      if (end === "finished") this.#warnOfOpenWindows();
+      // A program that resumes runs on a schedule, and expects open windows.
+      if (end === "finished" && !start.checkpoint) this.#warnOfOpenWindows();
       return end;
     } catch (error) {
       return { error, isAtStart };

@@ -240,11 +240,22 @@ describe("a pipeline that is edited between two runs", () => {
     { uid: 4, kind: "sink", inputs: [3] },
   ];
 
-  it("resumes without names if a branch is appended", async () => {
-    const checkpoints = memoryCheckpoints();
-    await deploy(totals, checkpoints);
-    const after = [...totals, ...branch];
-    expect((await deploy(after, checkpoints)).found).toEqual(ownState(after, totals));
+  it("resumes without names if a branch is appended, or a sink is appended and removed", async () => {
+    const twoOfEachKind: Program = [
+      { uid: 0, kind: "source", inputs: [] },
+      { uid: 5, kind: "source", inputs: [] },
+      { uid: 6, kind: "union", inputs: [0, 5] },
+      { uid: 7, kind: "aggregate", inputs: [6] },
+      { uid: 1, kind: "aggregate", inputs: [7] },
+      { uid: 2, kind: "sink", inputs: [1] },
+    ];
+    const debug: Step = { uid: 8, kind: "sink", inputs: [1] };
+    for (const before of [totals, twoOfEachKind]) {
+      const checkpoints = memoryCheckpoints();
+      await deploy(before, checkpoints);
+      for (const after of [[...before, debug], before, [...before, ...branch]])
+        expect((await deploy(after, checkpoints)).found).toEqual(ownState(after, before));
+    }
   });
 
   it("is refused if an aggregate was added in front of one with state of 0.3.0", async () => {
@@ -312,12 +323,14 @@ describe("a window with stored checkpoints", () => {
     expect(await sums(from({ watermarks: noEventTime() }))).toEqual([17]);
   });
 
-  it("that stays open is reported, unless the program has chosen that", async () => {
+  it("that stays open is reported by the first run, unless the program has chosen that", async () => {
     const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     onTestFinished(() => warn.mockRestore());
     const timed = { watermarks: boundedDisorder(Number, 0) };
     await sums(from(timed), { closeWindowsAtEnd: false });
-    expect(await sums(from(timed))).toEqual([5]);
+    const checkpoints = withoutShape(memoryCheckpoints());
+    expect(await sums(from(timed), { checkpoints })).toEqual([5]);
+    expect(await sums(from(timed), { checkpoints })).toEqual([]);
     expect(warn.mock.calls.map(([message]) => message)).toEqual([
       expect.stringMatching(/sums keeps the windows of 1 key open.*closeWindowsAtEnd/),
     ]);
