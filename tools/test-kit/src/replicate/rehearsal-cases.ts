@@ -95,6 +95,7 @@ export function rehearsalCases(consensus: Consensus): void {
 
   test("a renamed property without a new version ends the upgrade", async () => {
     const cluster = await start();
+    await cluster.nodes[0].actions.draw("circle");
     await expect(cluster.upgrade({ state: { figures: [] }, actions: {} })).rejects.toThrow(
       "without a new version",
     );
