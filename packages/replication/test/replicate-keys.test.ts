@@ -23,13 +23,15 @@ const { value } = fc.letrec((tie) => {
   };
 });
 
-test("two values have the same fingerprint exactly if they are deeply equal", () => {
+test("two values have the same fingerprint exactly if they are deeply equal", async () => {
   const check = (values) => {
     const prints = values.map((one) => fingerprintOf([one]));
     const firstEqual = values.map((a) => values.findIndex((b) => isDeepStrictEqual(a, b)));
     expect(prints.map((print) => prints.indexOf(print))).toEqual(firstEqual);
   };
-  fc.assert(fc.property(fc.array(value, { minLength: 60, maxLength: 60 }), check), { numRuns: 20 });
+  await fc.assert(fc.property(fc.array(value, { minLength: 60, maxLength: 60 }), check), {
+    numRuns: 20,
+  });
 });
 
 test("a fingerprint ignores order and sharing, and is the same in every release", () => {
@@ -47,9 +49,9 @@ test("circular, deep and much shared values have a fingerprint", () => {
   expect(fingerprintOf(nested)).not.toBe(fingerprintOf(nested[0]));
 });
 
-test("a replica holds exactly the keys that have not expired, whatever their retention", () => {
+test("a replica holds exactly the keys that have not expired, whatever their retention", async () => {
   const step = fc.record({ waitMs: fc.nat(3), key: fc.nat(5).map(String), keepMs: fc.nat(9) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const keys = new StoredKeys();
       let model = [];
