@@ -216,17 +216,25 @@ describe.each(releases("postgres-position"))("a slot position from $release", (r
     position.tables[0].membership = `${prpubid}/${oid}`;
     position.lsn = position.last.lsn = `0/${begin.toString("hex", 5, 9)}`;
     position.last.timeUs = Number(begin.readBigUInt64BE(9));
+    const [label] = (await pool.query("select oid, enumtypid from pg_enum")).rows;
+    if (label) {
+      const { labels } = position.storage[0];
+      position.tables[0].types.kept = label.enumtypid;
+      labels.kept = { [label.oid]: Object.values(labels.kept)[0] };
+      await pool.query("alter type state rename value 'open' to 'unpaid'");
+    }
 
     const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     onTestFinished(() => warn.mockRestore());
     const ids: number[] = [];
     await readUntil(pool, position, ({ records, hasMore }) => {
-      ids.push(...records.map(({ row }) => row.id));
+      ids.push(...records.filter(({ op }) => op === "insert").map(({ row }) => row.id));
       return !hasMore;
     });
     expect(ids).toEqual(Array.from({ length: 10_000 - lastId }, (_, at) => lastId + 1 + at));
     const warnings = JSON.stringify(warn.mock.calls);
     expect(warnings).toContain("old was detached or dropped");
+    expect(warnings.includes("label 'open'")).toBe(label !== undefined);
     const changedColumns = warnings.match(/\w+(?= was renamed, dropped or replaced)/g);
     expect(changedColumns).toEqual(hasColumnNumbers ? ["replaced"] : null);
   });
