@@ -221,6 +221,21 @@ describe.skipIf(missing !== "")(`postgresChanges across migrations${missing}`, (
     await dropPostgresSlot(pool, "s");
   }, 120_000);
 
+  it("decodes a backlog with the columns of its time, after a partition was attached", async () => {
+    await create("partitioned");
+    const source = postgresChanges(pool, { slot: "s", tables: ["t"], pollMs: 20 });
+    const first = new TestReader(source);
+    await first.all();
+    const position = await first.close();
+    for (const sql of [INSERT, "ALTER TABLE t ADD c int DEFAULT 1", ATTACH_EMPTY])
+      await pool.query(sql.replaceAll(/[#@]/g, "1"));
+    const reader = new TestReader(source, position);
+    onTestFinished(async () => void (await reader.close(), await dropPostgresSlot(pool, "s")));
+    const rows: string[] = [];
+    for (const change of await reader.all()) apply(rows, change);
+    expect(rows.toSorted()).toEqual((await pool.query("TABLE t")).rows.map(textOf).toSorted());
+  }, 120_000);
+
   it("does not block the next migration while the pipeline reads the rows again", async () => {
     await create("keyed");
     await pool.query("INSERT INTO t (id) SELECT generate_series(1, 20000)");

@@ -241,7 +241,9 @@ export class ChangesReader {
       await checkTables(replication, tables);
       await this.#checkChildren(replication, start.tables);
       // Before any change is read, so that a restart does not get a little further each time.
-      await this.#migrations?.check(replication);
+      // Not on the replication connection: it would cache the tables' current definitions, and
+      // then decode older changes with them.
+      await this.#migrations?.check(this.#sql);
     }
     if (failover !== undefined && version >= 17 && !start.isTemporary)
       await replication.command(
