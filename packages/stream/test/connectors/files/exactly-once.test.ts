@@ -183,3 +183,74 @@ it("a log that is moved into a subdirectory while it is empty is followed", asyn
   await runs.run({});
   expect(runs.committed).toEqual(["late"]);
 });
+
+it("after a truncation, the latest copy continues the log, and not an earlier backup", async () => {
+  const runs = new Runs(SELECTIONS.names);
+  const { disk } = runs;
+  disk.write("app.log", "a\n");
+  await runs.run({});
+  disk.write("app.log.20260501", "a\n");
+  disk.append("app.log", "b\n");
+  disk.write("app.log.1", disk.bytesOf("app.log"));
+  disk.write("app.log", "c\n");
+  await runs.run({});
+  expect(runs.committed).toEqual(["a", "b", "c"]);
+});
+
+it("a log that was empty and is rotated twice is read in full, wherever the next run ends", async () => {
+  for (let batches = 1; batches <= 8; batches++) {
+    const runs = new Runs(SELECTIONS.names);
+    const { disk } = runs;
+    disk.write("app.log", "");
+    await runs.run({});
+    disk.write("app.log.2", "a\n");
+    disk.write("app.log.1", "b\n");
+    disk.write("app.log", "c\n");
+    await runs.run({ batches });
+    await runs.run({});
+    expect(runs.committed, `after ${batches} batches`).toEqual(["a", "b", "c"]);
+  }
+});
+
+it("a file that is renamed during every attempt of a scan keeps its position", async () => {
+  const runs = new Runs({});
+  const { disk } = runs;
+  disk.write("0.txt", "a\n");
+  await runs.run({});
+  let renames = 0;
+  const rename = (): void => disk.rename(`${renames}.txt`, `${++renames}.txt`);
+  const list = disk.list.bind(disk);
+  using listings = vi.spyOn(disk, "list").mockImplementation((path) => (rename(), list(path)));
+  await runs.run({});
+  listings.mockRestore();
+  disk.append(`${renames}.txt`, "b\n");
+  await runs.run({});
+  expect(runs.committed).toEqual(["a", "b"]);
+});
+
+it("an archive is read although its compressor rounds its time down to the second", async () => {
+  const runs = new Runs(SELECTIONS.names);
+  const { disk } = runs;
+  await runs.run({});
+  disk.pass(60_500);
+  disk.write("app.log", "");
+  await runs.run({});
+  disk.append("app.log", "a\n");
+  disk.write("app.log.1.gz", gzipSync("a\n"));
+  disk.copyTime("app.log", "app.log.1.gz", 1_000);
+  disk.remove("app.log");
+  disk.write("app.log", "b\n");
+  await runs.run({});
+  expect(runs.committed).toEqual(["a", "b"]);
+});
+
+it.each(["\n", "\r\n"])("a line that is truncated just before its %j is read", async (end) => {
+  const runs = new Runs(SELECTIONS.names);
+  const { disk } = runs;
+  disk.write("app.log", `a${end}`);
+  await runs.run({});
+  disk.write("app.log.1", `a${end}b`);
+  disk.write("app.log", `${end}c${end}`);
+  await runs.run({});
+  expect(runs.committed.filter(Boolean)).toEqual(["a", "b", "c"]);
+});

@@ -64,8 +64,9 @@ export class SimulatedDisk implements InputDisk {
     this.#files.delete(from);
   }
 
-  copyTime(from: string, to: string): void {
-    this.#files.get(to)!.modifiedAtMs = this.#files.get(from)!.modifiedAtMs;
+  copyTime(from: string, to: string, precisionMs = 1): void {
+    const { modifiedAtMs } = this.#files.get(from)!;
+    this.#files.get(to)!.modifiedAtMs = modifiedAtMs - (modifiedAtMs % precisionMs);
   }
 
   remove(name: string): void {
