@@ -59,6 +59,14 @@ export function propertyCases(consensus: Consensus): void {
     expect(await done((await start(A, { ...WITH_TIPS, version: 3 })).actions.run(1))).toBe(1);
   });
 
+  test("is added again inside an object after a migration has dropped it", async () => {
+    const { start, done } = createLab(consensus, { peers: [] });
+    const [full, reduced] = [{ totals: { sold: 0, tips: 5 } }, { totals: { sold: 0 } }];
+    await done((await start(A, { state: full })).ready());
+    await done((await start(A, { state: reduced, version: 2, migrate: () => reduced })).ready());
+    expect(await done((await start(A, { state: full, version: 3 })).read(whole))).toEqual(full);
+  });
+
   test("keeps the value that an action has already given it", async () => {
     const run = (state: any): void => void (state.tipCents = 5);
     const { start, done } = createLab(consensus, { peers: [] });
