@@ -89,6 +89,22 @@ export function propertyCases(consensus: Consensus): void {
     expect(await done(restored.read(whole))).toEqual({ bread: [1] });
   });
 
+  test.each([
+    ["2027-01-10", "2027-01-11", "2027-01-12"],
+    ["f81d4fae-7dec", "0b9c1e55-a2d3", "c0ffee00-1234"],
+  ])("is not an initial record whose key is computed anew at each start (%s)", async (...keys) => {
+    const { start, done } = createLab(consensus, { peers: [] });
+    for (const key of keys) {
+      const node = await start(A, { state: { lists: { [key]: { name: "Inbox" } } } });
+      expect(await done(node.read(whole))).toEqual({ lists: { [keys[0]]: { name: "Inbox" } } });
+    }
+    const node = await start(A, { state: { lists: { [keys[2]]: {}, archive1: 0 } } });
+    expect(await done(node.read((state: any) => Object.keys(state.lists)))).toEqual([
+      keys[0],
+      "archive1",
+    ]);
+  });
+
   test("has its initial value in a local read before the node is ready", async () => {
     const { startAll, start, isolate } = createLab(consensus);
     await startAll();

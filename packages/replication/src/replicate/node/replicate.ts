@@ -24,7 +24,7 @@ import {
   type StateOf,
   toProgram,
 } from "../definition/definition.ts";
-import type { RunWithin } from "../rounds/watchdog.ts";
+import { isDebuggable, type RunWithin } from "../rounds/watchdog.ts";
 import { CLIENT_LIMITS_RULE, type ClientLimits } from "../server/client-server.ts";
 import { PART_BYTES } from "../transfer/state-sender.ts";
 import { ReplicatedNode } from "./replicated-node.ts";
@@ -41,6 +41,7 @@ export interface ReplicateOptions<
   /**
    * Time after which a running action, or a client's query, is interrupted, in milliseconds. It does
    * not apply to `migrate`. With Infinity, nothing is interrupted. Give every node the same value.
+   * Under `--inspect`, the default is Infinity.
    *
    * @default 60_000
    */
@@ -131,7 +132,7 @@ export async function replicateWith<
   const {
     keyRetentionMs,
     timeoutMs = 10_000,
-    actionTimeoutMs = 60_000,
+    actionTimeoutMs = isDebuggable() ? Infinity : 60_000,
     serveClients = false,
     quotaBytes,
     readLocalBeforeReady = false,

@@ -1,4 +1,5 @@
 /** The size of a node's state, and the quota that it must stay within. */
+import { totalmem } from "node:os";
 import { getHeapStatistics } from "node:v8";
 import { type Clock, type Random, systemRandom } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
@@ -33,6 +34,13 @@ const SCANNED_BYTES_PER_MS = { nearlyFull: 20_000, otherwise: 400 };
 /** The running nodes of this thread, which share its heap. */
 const neighbors = new Set<StateQuota>();
 
+/** Bun has no heap limit, and reports a multiple of its present use. It gets about that of Node.js. */
+function heapLimitBytes(): number {
+  if (process.versions["bun"] === undefined) return getHeapStatistics().heap_size_limit;
+  const memoryBytes = Math.min(process.constrainedMemory() || Infinity, totalmem());
+  return Math.min(memoryBytes / 2, 4_096 * MIB);
+}
+
 /** Returns how many bytes of state fit in a heap with this limit. */
 function quotaOfHeap(limitBytes: number): number {
   const oldBytes = Math.max(limitBytes - YOUNG_BYTES, limitBytes / 4);
@@ -50,9 +58,7 @@ export class StateQuota {
     this.#parts = parts;
     // A simulated node must not depend on its process, and may never be stopped.
     const isSimulated = parts.random !== systemRandom;
-    this.#heapQuotaBytes = isSimulated
-      ? 1_024 * MIB
-      : quotaOfHeap(getHeapStatistics().heap_size_limit);
+    this.#heapQuotaBytes = isSimulated ? 1_024 * MIB : quotaOfHeap(heapLimitBytes());
     if (!isSimulated) neighbors.add(this);
   }
 
@@ -110,7 +116,7 @@ export class StateQuota {
   /** Takes removed objects that refer to each other out of the size. Calls continue meanwhile. */
   async #scan(): Promise<void> {
     const { replica, clock } = this.#parts;
-    const { state, frozen, release } = replica.freeze();
+    const { state, frozen, release } = replica.freezeState();
     this.#isScanning = true;
     await measureInSlices(clock, state, frozen).finally(release);
     this.#isScanning = false;

@@ -12,12 +12,20 @@ import {
 import { deepCopy } from "../state/value-copier.ts";
 import { kindOf, setProperty } from "../state/value-kind.ts";
 
+/** Matches an ID, a date or a time, and few names of fields. */
+const GENERATED_KEY = /^(?=.*\d).{7}/;
+
 /**
  * Returns the paths below the top level that no node has declared, and that the state lacks. Without
  * `recorded`, they may just as well have been deleted.
  */
 export function missingPaths(program: Program, state: object, recorded: Shape | undefined): Path[] {
+  const omitted = recorded?.keys().filter((key) => !program.shape.has(key)) ?? [];
+  const omittedForms = new Set(Array.from(omitted, (key) => generatedForm(pathOf(key))));
   const isNew = (path: Path): boolean => {
+    // An initial record with a computed key has another key at each start, and is still the same.
+    const form = generatedForm(path);
+    if (form !== undefined && omittedForms.has(form)) return false;
     const parentPath = path.slice(0, -1);
     const parent = valueAtPath(state, parentPath);
     if (!isPlainObject(parent) || Object.hasOwn(parent, path.at(-1)!)) return false;
@@ -27,6 +35,12 @@ export function missingPaths(program: Program, state: object, recorded: Shape | 
   };
   const unrecorded = program.shape.keys().filter((key) => !recorded?.has(key));
   return Array.from(unrecorded, pathOf).filter((path) => path.length > 1 && isNew(path));
+}
+
+/** Returns the same text for the keys of one object that one generator may have made. */
+function generatedForm(path: Path): string | undefined {
+  const key = path.at(-1)!;
+  return GENERATED_KEY.test(key) ? JSON.stringify([...path.slice(0, -1), key.length]) : undefined;
 }
 
 /** Gives `state`, or a view of it, the initial values at these paths. */

@@ -210,13 +210,17 @@ export class Replica implements StateMachine {
     this.#timers = new Timers(this.#program, this.#timers.all());
   }
 
-  freeze(): FrozenReplica {
+  /** Unlike `freeze`, it does not list the timers and the keys, and so takes constant time. */
+  freezeState(): Pick<FrozenReplica, "state" | "frozen" | "release"> {
     const frozen = new FrozenState();
     this.#frozen.add(frozen);
-    const release = (): void => void this.#frozen.delete(frozen);
-    const { state, version, declared, shape, index, lineage } = this;
+    return { state: this.#state, frozen, release: () => void this.#frozen.delete(frozen) };
+  }
+
+  freeze(): FrozenReplica {
+    const { version, declared, shape, index, lineage } = this;
     return {
-      state,
+      ...this.freezeState(),
       version,
       declared,
       shape,
@@ -224,8 +228,6 @@ export class Replica implements StateMachine {
       ...lineage,
       timers: this.#timers.all(),
       keys: this.#keys.all(),
-      frozen,
-      release,
     };
   }
 

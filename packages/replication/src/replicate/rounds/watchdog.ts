@@ -60,6 +60,13 @@ export class Watchdog {
   }
 }
 
+/** Whether a debugger can attach. A limit would interrupt an action that is at a breakpoint. */
+export function isDebuggable(): boolean {
+  return (
+    process.features.inspector && process.getBuiltinModule("node:inspector").url() !== undefined
+  );
+}
+
 let vm: { readonly script: Script; readonly context: Context } | undefined;
 
 function runInVm(limitMs: number, work: () => void): Interruption | undefined {
