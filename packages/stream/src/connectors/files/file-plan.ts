@@ -192,7 +192,9 @@ function succession(file: SeenFile, known: KnownFile, isReplaced: boolean): numb
   const isRotationOf = (log: string): boolean =>
     isLogName(log) || known.position.isLog === true || isNumbered(knownBase, log);
   if (hasHigherCounter(name, known.name) && earlierNames(knownBase).some(isRotationOf)) {
-    if (isReplaced || (isCompressed && (isRotated || !known.position.isCompressed))) return 2;
+    // The positions of 0.3.0 do not record the compression.
+    const wasPlain = uncompressedName(known.name) === known.name;
+    if (isReplaced || (isCompressed && (isRotated || wasPlain))) return 2;
   }
   // Without the identity of files, a renamed file cannot be told from an equal one.
   return Number(isSameFile(entry, known.position) === undefined);

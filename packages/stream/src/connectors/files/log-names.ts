@@ -8,6 +8,7 @@ const NUMBERS = new RegExp(NUMBER, "g");
 const LAST_NUMBER = new RegExp(`${NUMBER}(?!${NUMBER})`, "g");
 const FIRST_NUMBER = /^\d+(?:T\d+)?Z?[._:+-]+/;
 const COUNTERS = /(?<=\.)\d{1,3}(?!\d)/g;
+const INSTANCE = /[_-]\d{1,5}(?=\.[a-z][^/]*$)/i;
 /** Marks a temporary file. It is too long for the number of a rotation, and too short for a date. */
 const PROCESS_ID = /\.\d{4,7}$/;
 /** Suffixes that common tools give a file until it is complete, and that of a split's name. */
@@ -51,6 +52,13 @@ export function namesAbove(name: string): readonly string[] {
 export function isNumbered(name: string, log: string): boolean {
   const [base, logBase] = [uncompressedName(posix.basename(name)), posix.basename(log)];
   return base !== logBase && base.startsWith(logBase) && !PROCESS_ID.test(base);
+}
+
+/** Whether a file is named like the log of another worker or port, as `app-2.log` beside `app.log`. */
+export function isOtherInstance(name: string, log: string): boolean {
+  const rest = name.replace(INSTANCE, "");
+  // A live log is not compressed, and Log4j rotates to `app-2.log.gz`.
+  return rest === log || (rest.startsWith(log) && uncompressedName(rest) !== log);
 }
 
 /** Returns the pattern that the files of one rotator share. Counters and dates differ in it. */

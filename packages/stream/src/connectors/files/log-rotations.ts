@@ -2,7 +2,7 @@ import { posix } from "node:path";
 import { uncompressedName } from "@quorate/records/internal";
 import { type FilePosition, isEmpty, isLog, isSameFile, type KnownFile } from "./file-identity.ts";
 import type { Assignment, Changes, SeenFile } from "./file-plan.ts";
-import { isLogName, isNumbered, shapeOf } from "./log-names.ts";
+import { isLogName, isNumbered, isOtherInstance, shapeOf } from "./log-names.ts";
 
 /** A log that has not been written for this long is finished. */
 const MAX_PAUSE_MS = 24 * 3_600_000;
@@ -66,10 +66,12 @@ export class Rotations {
    * text between them may have been lost.
    */
   markTornLines(assigned: readonly Assignment[]): readonly Assignment[] {
-    const logOf = ({ file, position }: Assignment): string =>
-      position.rotatedFrom ??
-      file.logs.find((log) => this.#loose.has(log) || this.#shapes.has(log)) ??
-      file.name;
+    const logOf = ({ file, position }: Assignment): string => {
+      // A file that is written in place, as `web-2.log` beside `web.log`, is a log of its own.
+      const logs = this.#isInPlace(file.name) ? [] : file.logs;
+      const log = logs.find((each) => this.#loose.has(each) || this.#shapes.has(each));
+      return position.rotatedFrom ?? log ?? file.name;
+    };
     const torn = [...this.#unchanged.values(), ...assigned].some(
       (each) => each.position.isTorn || ("file" in each && each.file.endsInLine),
     );
@@ -78,7 +80,7 @@ export class Rotations {
     const earlier = Map.groupBy(this.#unchanged.values(), ({ position }) => position.rotatedFrom);
     for (const [log, group] of Map.groupBy(assigned, logOf)) {
       const known = this.#loose.get(log);
-      const isCut = known !== undefined && isLog(known) && this.#isInPlace(log) === true;
+      const isCut = known && isLog(known) && this.#isInPlace(log) && this.#mayBeRotated(log);
       const timeOf = ({ file, position }: Assignment): number =>
         file.name === log ? Infinity : (position.modifiedAtMs ?? 0);
       const files = group.toSorted((a, b) => timeOf(a) - timeOf(b));
@@ -91,7 +93,7 @@ export class Rotations {
         const previous = before.findLast(({ modifiedAtMs = 0 }) => modifiedAtMs <= timeOf(each));
         const isNew = position.at === 0 && !position.inside;
         const isEnded = position.last || /^0[ad]/.test(files[at + 1]?.file.start.head ?? "");
-        const isTorn = position.isTorn || (isCut && file.endsInLine && !isEnded);
+        const isTorn = position.isTorn || (isCut === true && file.endsInLine && !isEnded);
         const startsInLine = isNew && previous ? previous.isTorn : position.startsInLine;
         const isCopy = (isTorn || startsInLine) && file.name !== log && position.head !== "";
         marked.set(each, {
@@ -124,7 +126,7 @@ export class Rotations {
     if (isBeside && uncompressedName(name) === log)
       return known !== undefined || this.#compressed.has(shapeOf(log));
     if (shapes || !exists || posix.basename(name) === posix.basename(log)) return false;
-    if (isBeside) return true;
+    if (isBeside) return !isOtherInstance(name, log);
     if (!known) return (entry.modifiedAtMs ?? Infinity) > this.#forgottenAtMs;
     // A position with content would have shown the subdirectory, unless its file is deleted.
     return isEmpty(known) || this.#continued.get(log)?.known === known;

@@ -254,3 +254,58 @@ it.each(["\n", "\r\n"])("a line that is truncated just before its %j is read", a
   await runs.run({});
   expect(runs.committed.filter(Boolean)).toEqual(["a", "b", "c"]);
 });
+
+it("half a line of another worker's log is no sign of a truncation", async () => {
+  const runs = new Runs({});
+  const { disk } = runs;
+  disk.write("web.log", "a\n");
+  disk.write("web-2.log", "b\n");
+  await runs.run({});
+  disk.write("web.log.1", "a\n");
+  disk.write("web.log", "c\n");
+  disk.append("web-2.log", "d=12");
+  await runs.run({});
+  disk.append("web-2.log", "00\n");
+  disk.write("web-3.log", "e\n");
+  await runs.run({});
+  expect(runs.committed.toSorted()).toEqual(["a", "b", "c", "d=1200", "e"]);
+});
+
+it("a dated file without a last line end is read whole while its namesake grows", async () => {
+  const runs = new Runs({});
+  const { disk } = runs;
+  disk.write("orders.csv", "");
+  for (const line of ["a\n", "b\n"]) {
+    disk.append("orders.csv", line);
+    await runs.run({});
+  }
+  disk.append("orders.csv", "c\n");
+  disk.write("orders-2026-05-01.csv", "d");
+  await runs.run({});
+  disk.write("orders-2026-05-02.csv", "e\n");
+  await runs.run({});
+  expect(runs.committed.toSorted()).toEqual(["a", "b", "c", "d", "e"]);
+});
+
+it("an empty log brings in no log of another worker", async () => {
+  const runs = new Runs(SELECTIONS.names);
+  const { disk } = runs;
+  disk.write("app.log", "");
+  await runs.run({});
+  for (const name of ["app-2.log", "app-2.log.1", "app_8081.log"]) disk.write(name, "other\n");
+  disk.write("app-1.log.gz", gzipSync("a\n"));
+  disk.write("app.log", "b\n");
+  await runs.run({});
+  expect(runs.committed).toEqual(["a", "b"]);
+});
+
+it("after an archive that 0.3.0 has read, an equal one with the next number is read", async () => {
+  const runs = new Runs({});
+  runs.disk.write("job.1.log.gz", gzipSync("a\n"));
+  await runs.run({});
+  runs.omit("isCompressed");
+  runs.disk.remove("job.1.log.gz");
+  runs.disk.write("job.2.log.gz", gzipSync("a\n"));
+  await runs.run({});
+  expect(runs.committed).toEqual(["a", "a"]);
+});

@@ -1,5 +1,6 @@
 import { integerBetween, pick, seededRandom } from "@quorate/runtime";
 import { textLines } from "@quorate/records";
+import type { FilePosition } from "../../../src/connectors/files/file-identity.ts";
 import { FilesReader } from "../../../src/connectors/files/files-reader.ts";
 import type { Batch } from "../../../src/index.ts";
 import { DropFolder } from "./drop-folder.ts";
@@ -55,6 +56,12 @@ export class Runs {
         if (++count > 1_000) throw new Error(`the run spins at ${JSON.stringify(batch)}`);
       }
     }
+  }
+
+  /** Removes a field from all positions, as if an earlier version had stored them. */
+  omit(field: keyof FilePosition): void {
+    for (const position of this.#positions.values())
+      Reflect.deleteProperty(Object(position), field);
   }
 
   #commit({ split = "", records, ...batch }: Batch<string>, isCut: boolean): void {
