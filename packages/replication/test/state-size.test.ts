@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { systemClock } from "@quorate/runtime";
 import { describe, expect, test } from "vitest";
 import { ByteReader } from "../src/core/byte-reader.ts";
@@ -99,6 +100,16 @@ test("a scan gives the right size although calls continue during it", async () =
   });
   await scan;
   expect(pairOf(sizeOfState(state))).toEqual(scanned(state));
+});
+
+test("records with a few integer keys fit into a heap of about their measured size", () => {
+  const program = `
+    import { setProperty } from "${new URL("../src/replicate/state/value-kind.ts", import.meta.url).href}";
+    const carts = Array.from({ length: 20_000 }, () => ({}));
+    for (const cart of carts) for (const key of ["3", "950", "1800"]) setProperty(cart, key, 1);
+    console.log(JSON.stringify(carts.at(-1)));`;
+  const args = ["--max-old-space-size=48", "--input-type=module", "-e", program];
+  expect(String(spawnSync(process.execPath, args).stdout)).toBe('{"3":1,"950":1,"1800":1}\n');
 });
 
 describe("a state beyond its quota", () => {

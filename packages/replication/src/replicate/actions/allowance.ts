@@ -41,6 +41,6 @@ export function describeUse(usedBytes: number, { bytes, member }: Quota): string
   return (
     `the state uses ${megabytes(usedBytes)} of its quota of ${megabytes(bytes)}, which is that of ` +
     `the member ${member}; delete data, or give the members a larger heap ` +
-    "(--max-old-space-size) or quotaBytes"
+    "(--max-old-space-size) or quotaBytes. Timers count too, and idempotency keys until keyRetentionMs is over"
   );
 }

@@ -60,8 +60,26 @@ export function emptyObjectLike(source: object): object {
   return Object.getPrototypeOf(source) === null ? (Object.create(null) as object) : {};
 }
 
+const DIGIT_NINE = 0x39;
+/** Below this range a gap is small, and above it V8 avoids the gap itself. */
+const GAP_INDEX = { min: 16, max: 8_192 };
+const LAST_INDEX = 2 ** 32 - 2;
+
+/**
+ * V8 stores `{ 950: 1 }` in an array of over 950 slots, which takes a hundred times its measured
+ * size. An object that has once had a very high index gets a hash table instead.
+ */
+function avoidGap(target: object, index: number): void {
+  if (!(index >= GAP_INDEX.min && index < GAP_INDEX.max) || Array.isArray(target)) return;
+  if (index in target || index - 1 in target || LAST_INDEX in target || types.isProxy(target))
+    return;
+  Reflect.set(target, LAST_INDEX, 0);
+  Reflect.deleteProperty(target, LAST_INDEX);
+}
+
 /** Sets an own property. Plain assignment would treat the key `__proto__` as the prototype. */
 export function setProperty(target: object, key: string, value: unknown): void {
+  if (typeof key === "string" && key.charCodeAt(0) <= DIGIT_NINE) avoidGap(target, Number(key));
   if (key !== "__proto__") (target as Record<string, unknown>)[key] = value;
   else {
     const descriptor = { value, writable: true, enumerable: true, configurable: true };
