@@ -8,20 +8,17 @@ import type { Entry, InputDisk } from "./input-disk.ts";
 import { earlierNames, isLogName, isNumbered, namesAbove } from "./log-names.ts";
 import { isUncommitted } from "./rolled-files.ts";
 
-interface ListingOptions extends Pick<
-  FilesSourceSettings<unknown>,
-  "directory" | "matches" | "recursive"
-> {
-  /** See `ArchiveList.readsDates`. */
-  readsDates?: boolean | undefined;
-}
+type ListingOptions = Pick<FilesSourceSettings<unknown>, "directory" | "matches" | "recursive">;
 
 /** The files that a MapReduce job writes next to its results. */
 const JOB_FILES: ReadonlySet<string> = new Set(["_SUCCESS", "_bad-records.jsonl"]);
 
-/** The subdirectories that are read by default: `day=2026-03-02`, and `2026-03-02`, `2026` or `03`. */
+/** The subdirectories that are read by default, such as `day=2026-03-02`. */
 const PARTITION = /^[^=]+=/;
+/** A date or a part of one: `2026-03-02`, `2026`, `03`. */
 const DATED = /^[\d-]+$/;
+/** Year, month, day, hour and minute. It also ends a cycle of links. */
+const MAX_DATED_DEPTH = 5;
 
 export interface ListedFile {
   readonly name: string;
@@ -35,6 +32,8 @@ export interface ListedFile {
 export class FileListing {
   /** Number of names that the last listing selected. */
   selected = 0;
+  /** See `ArchiveList.hasFoundFiles`. */
+  hasFoundFiles = false;
   readonly #disk: InputDisk;
   readonly #options: ListingOptions;
   /** Whether an earlier run found that `directory` is a single file. */
@@ -73,11 +72,6 @@ export class FileListing {
     return this.#only !== undefined || this.#options.matches !== undefined;
   }
 
-  /** See `ArchiveList.readsDates`. */
-  get readsDates(): boolean | undefined {
-    return this.#options.readsDates;
-  }
-
   /** Whether the last listing left this link out, because its file is read under another name. */
   isSkippedLink(name: string): boolean {
     return this.#skippedLinks.has(name);
@@ -112,7 +106,7 @@ export class FileListing {
    *
    * @param displaced If given, the listing includes the rotated files in unselected subdirectories,
    *   and every file that one of these may have been renamed to.
-   * @throws {StreamError} `invalid-option` if the directory does not exist.
+   * @throws {StreamError} `invalid-option` if the directory does not exist, or needs `recursive`.
    */
   async list(
     known: readonly KnownFile[],
@@ -122,14 +116,9 @@ export class FileListing {
     this.#isFirst = false;
     const [top] = await this.#disk.stat([this.#directory]);
     if (!top) throw this.#notFound();
-    let names = await this.#select(top.id);
-    if (this.readsDates === undefined) {
-      if (!this.#hasFiles && this.#others.some((name) => DATED.test(posix.basename(name)))) {
-        this.#options.readsDates = true;
-        names = await this.#select(top.id);
-      }
-      this.#options.readsDates = this.#hasFiles ? this.readsDates === true : undefined;
-    }
+    const names = await this.#select(top.id);
+    this.hasFoundFiles ||= this.#wanted.values().some((name) => !this.#directoryIds.has(name));
+    if (!this.hasFoundFiles) await this.#checkDatedDirectories();
     const knownNames = new Set(known.map(({ name }) => name));
     const followed = new Set([
       ...this.#wanted,
@@ -180,8 +169,31 @@ export class FileListing {
     return [...skipped];
   }
 
-  get #hasFiles(): boolean {
-    return this.#wanted.values().some((name) => !this.#directoryIds.has(name));
+  /** Dated subdirectories may hold the input or an archive of it, and only the user knows which. */
+  async #checkDatedDirectories(): Promise<void> {
+    if (this.#options.recursive !== undefined || this.#only !== undefined) return;
+    for (const name of this.#others) {
+      if (!DATED.test(posix.basename(name)) || !(await this.#hasDatedFiles(name, 1))) continue;
+      throw new StreamError(
+        "invalid-option",
+        `${resolve(this.#directory)} has files only in subdirectories such as ${name}. ` +
+          "Set recursive: true to read them, or recursive: false if they are not input",
+      );
+    }
+  }
+
+  async #hasDatedFiles(directory: string, depth: number): Promise<boolean> {
+    const children = (await this.#disk.list(this.path(directory))) ?? [];
+    const names = children.map((name) => `${directory}/${name}`);
+    const directories = await this.#entries(names, "directory");
+    for (const name of names) {
+      const isDated = depth < MAX_DATED_DEPTH && DATED.test(posix.basename(name));
+      const hasFiles = directories.has(name)
+        ? isDated && (await this.#hasDatedFiles(name, depth + 1))
+        : await isSelected(this.#options, name);
+      if (hasFiles) return true;
+    }
+    return false;
   }
 
   /** Returns the names in the selected directories, and records which of them are selected. */
@@ -332,9 +344,8 @@ export async function wouldRead(options: ListingOptions, path: string): Promise<
   return isBelow && !isAbsolute(name) && isSelected(options, parts.join("/"));
 }
 
-function isEntered({ recursive, readsDates }: ListingOptions, directory: string): boolean {
-  const isDefault = PARTITION.test(directory) || (readsDates === true && DATED.test(directory));
-  return (recursive ?? isDefault) && !isHiddenFileName(directory);
+function isEntered({ recursive }: ListingOptions, directory: string): boolean {
+  return (recursive ?? PARTITION.test(directory)) && !isHiddenFileName(directory);
 }
 
 async function isSelected({ matches }: ListingOptions, name: string): Promise<boolean> {

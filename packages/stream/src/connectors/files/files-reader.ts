@@ -15,7 +15,7 @@ import { FileScan } from "./file-scan.ts";
 import { warnOfFile } from "./file-warnings.ts";
 import type { FilesSourceSettings } from "./files-source.ts";
 import type { InputDisk } from "./input-disk.ts";
-import { type ArchiveList, ARCHIVES_SPLIT, LogArchives, readsDates } from "./log-archives.ts";
+import { type ArchiveList, ARCHIVES_SPLIT, hasFoundFiles, LogArchives } from "./log-archives.ts";
 import { earlierNames, familyOf, namesAbove } from "./log-names.ts";
 import { liveLogs } from "./log-rotations.ts";
 import { SmallFiles } from "./small-files.ts";
@@ -117,11 +117,8 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     const wasSingleFile =
       (positions.get(ARCHIVES_SPLIT) as ArchiveList | undefined)?.isSingleFile ??
       positions.has(basename(settings.directory));
-    this.#listing = new FileListing(
-      this.#disk,
-      { ...settings, readsDates: readsDates(context) },
-      wasSingleFile,
-    );
+    this.#listing = new FileListing(this.#disk, settings, wasSingleFile);
+    this.#listing.hasFoundFiles = hasFoundFiles(context);
     this.#archives = new LogArchives(this.#disk, this.#listing, clock, context);
     this.#scanner = new FileScan(this.#disk, this.#listing, this.#archives);
     this.#isOurs = ({ split }) => subtasks === 1 || keyGroup(familyOf(split), subtasks) === subtask;

@@ -32,8 +32,8 @@ export interface FilesSourceOptions<T> {
   /**
    * Whether to read subdirectories, except those with hidden names.
    *
-   * @default partitions such as `day=2026-03-02`, and dates such as `2026/03/02` if the first
-   * files that the source finds are all in those
+   * @default only partitions such as `day=2026-03-02`. If the first files that the source finds
+   * are all in subdirectories such as `2026/03/02`, it fails with `invalid-option`.
    */
   readonly recursive?: boolean;
   /**

@@ -17,20 +17,16 @@ export interface ArchiveList {
   readonly logs: readonly (readonly [log: string, checksums: readonly number[]])[];
   /** Whether the source reads a single file. Absent in the lists of 0.3.0, which are incomplete. */
   readonly isSingleFile?: boolean;
-  /**
-   * Whether subdirectories with dates as names are read by default. They are if the first files that
-   * the source found were all in them. Otherwise they may hold files that were read and put aside.
-   */
-  readonly readsDates?: boolean | undefined;
+  /** Whether the source has ever found a file. Until then, it refuses to skip dated subdirectories. */
+  readonly hasFoundFiles?: boolean;
   /** When the source last dropped the position of a log. Older backups may repeat what it read. */
   readonly forgottenAtMs?: number | undefined;
 }
 
-/** Returns `ArchiveList.readsDates` for a source that starts with this context. */
-export function readsDates({ positions, isResumed }: SourceContext): boolean | undefined {
+/** Returns `ArchiveList.hasFoundFiles` for a source that starts with this context. */
+export function hasFoundFiles({ positions, isResumed }: SourceContext): boolean {
   const list = positions.get(ARCHIVES_SPLIT) as ArchiveList | undefined;
-  if (list?.isSingleFile !== undefined) return list.readsDates;
-  return isResumed || positions.size > 0 ? false : undefined;
+  return list?.hasFoundFiles ?? (isResumed === true || positions.size > 0);
 }
 
 /** The file system's clock may be behind the source's by this much. */
@@ -100,8 +96,8 @@ export class LogArchives {
 
   /** Returns the list if it has changed, and if this subtask has to store it. */
   takeUnstored(): ArchiveList | undefined {
-    const { isSingleFile, readsDates: dates } = this.#listing;
-    const facts = { isSingleFile, readsDates: dates, forgottenAtMs: this.forgottenAtMs };
+    const { isSingleFile, hasFoundFiles: isFound } = this.#listing;
+    const facts = { isSingleFile, hasFoundFiles: isFound, forgottenAtMs: this.forgottenAtMs };
     const keys = Object.keys(facts) as (keyof typeof facts)[];
     const isStored = keys.every((key) => this.#current?.[key] === facts[key]);
     if (isStored || this.#context.subtask > 0) return undefined;

@@ -309,3 +309,14 @@ it("after an archive that 0.3.0 has read, an equal one with the next number is r
   await runs.run({});
   expect(runs.committed).toEqual(["a", "a"]);
 });
+
+it("a drop folder that has had a file may be empty beside its dated archive", async () => {
+  const runs = new Runs({});
+  await runs.run({});
+  runs.disk.write("orders.csv", "a\n");
+  await runs.run({});
+  runs.disk.rename("orders.csv", "2026-05-01/orders.csv");
+  await runs.run({});
+  await runs.run({});
+  expect(runs.committed).toEqual(["a"]);
+});

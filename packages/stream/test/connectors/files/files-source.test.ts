@@ -482,7 +482,7 @@ describe("filesSource selects files:", () => {
     ]);
   });
 
-  it("reads each subdirectory once, and by default only partitions, or dates if all files are in them", async () => {
+  it("reads each subdirectory once, and by default only partitions", async () => {
     const directory = await directoryWith({
       "day=1/part-00000": "a\n",
       "day=2/hour=3/part-00000": "b\n",
@@ -498,9 +498,17 @@ describe("filesSource selects files:", () => {
       "d",
     ]);
     expect(await sorted(filesSource({ ...lines, directory }))).toEqual(["a", "b"]);
-    const dated = await directoryWith({ "2026/05/01/app.log": "d\n", "other/a": "no\n" });
-    expect(await sorted(filesSource({ ...lines, directory: dated }))).toEqual(["d"]);
     expect(await sorted(filesSource({ ...lines, directory, recursive: false }))).toEqual([]);
+  });
+
+  it("needs the recursive option if all files are in dated subdirectories", async () => {
+    const directory = await directoryWith({ "2026/05/01/app.log": "d\n", "other/a": "no\n" });
+    await expect(sorted(filesSource({ ...lines, directory }))).rejects.toMatchObject({
+      code: "invalid-option",
+      message: expect.stringMatching(/recursive: true.*recursive: false/),
+    });
+    expect(await sorted(filesSource({ ...lines, directory, recursive: false }))).toEqual([]);
+    expect(await sorted(filesSource({ ...lines, directory, matches: () => false }))).toEqual([]);
   });
 
   it("names the subdirectories and old rotations that it skips, which can be selected later", async () => {
