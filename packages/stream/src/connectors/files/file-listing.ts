@@ -2,7 +2,7 @@ import { basename, dirname, isAbsolute, posix, relative, resolve, sep } from "no
 import { isHiddenFileName, withoutRepeatedLinks } from "@quorate/records/internal";
 import { FileSystemError } from "@quorate/runtime";
 import { StreamError } from "../../base/stream-error.ts";
-import { isLog, type KnownFile } from "./file-identity.ts";
+import { isLog, isSameFile, type KnownFile } from "./file-identity.ts";
 import type { FilesSourceSettings } from "./files-source.ts";
 import type { Entry, InputDisk } from "./input-disk.ts";
 import { earlierNames, isLogName, isNumbered, namesAbove } from "./log-names.ts";
@@ -143,6 +143,8 @@ export class FileListing {
       const isRelated = this.#wanted.has(name) || knownNames.has(name) || own.length > 0;
       if (isRelated || near.has(posix.dirname(name))) candidates.set(name, own);
     }
+    const putAside = await this.#putAside(below, displaced ?? []);
+    for (const name of putAside) candidates.getOrInsert(name, []);
     const files = [...(await this.#entries([...candidates.keys()], "file"))]
       .map(([name, entry]) => ({
         name,
@@ -154,6 +156,7 @@ export class FileListing {
         (file) =>
           file.isSelected ||
           knownNames.has(file.name) ||
+          putAside.has(file.name) ||
           file.logs.length > 0 ||
           (file.entry.modifiedAtMs ?? Infinity) >= sinceMs,
       );
@@ -167,6 +170,27 @@ export class FileListing {
     for (const name of await this.#namesBelow())
       if (await isSelected(this.#options, name)) skipped.add(posix.dirname(name));
     return [...skipped];
+  }
+
+  /**
+   * Finds the replaced files that were moved into a subdirectory, as to `done/orders.csv`. They keep
+   * their positions, so their successors are read in full even if they start with the same rows.
+   */
+  async #putAside(
+    below: readonly string[],
+    displaced: readonly KnownFile[],
+  ): Promise<ReadonlySet<string>> {
+    const replaced = new Map(
+      displaced.filter(({ name }) => this.#wanted.has(name)).map((file) => [file.name, file]),
+    );
+    if (replaced.size === 0) return new Set();
+    const originsOf = (name: string): readonly KnownFile[] =>
+      namesAbove(name).flatMap((above) => replaced.get(above) ?? []);
+    const names = below.filter((name) => originsOf(name).length > 0);
+    const moved = new Set<string>();
+    for (const [name, entry] of await this.#entries(names, "file"))
+      if (originsOf(name).some(({ position }) => isSameFile(entry, position))) moved.add(name);
+    return moved;
   }
 
   /** Dated subdirectories may hold the input or an archive of it, and only the user knows which. */

@@ -320,3 +320,17 @@ it("a drop folder that has had a file may be empty beside its dated archive", as
   await runs.run({});
   expect(runs.committed).toEqual(["a"]);
 });
+
+it.each(["done/orders.csv", "done/orders-2026-05-0N.csv"])(
+  "an export that starts with its predecessor is read in full if that was moved to %s",
+  async (aside) => {
+    const runs = new Runs({});
+    for (const [day, text] of ["a\n", "a\n", "a\nb\n"].entries()) {
+      runs.disk.write("orders.csv", text);
+      await runs.run({});
+      runs.disk.rename("orders.csv", aside.replace("N", String(day + 1)));
+    }
+    await runs.run({});
+    expect(runs.committed).toEqual(["a", "a", "a", "b"]);
+  },
+);
