@@ -70,6 +70,24 @@ describe.each(["raft", "paxos"])(
       }
     });
 
+    test("an idempotency key is refused until the last member is upgraded, and never ignored", async () => {
+      const { nodes, client, launch, peers, start, stop, add, expectStatus } =
+        await startOldCluster();
+      const newClient = await launch("new", { nodes: peers });
+      expect(await newClient.call("addWithKey", "k")).toMatchObject({ code: "unavailable" });
+      const refusal = { code: "unavailable", message: expect.stringContaining("release 0.3.0") };
+      for (const at of nodes.keys()) {
+        await stop(at);
+        if (at > 0) expect(await nodes[0].call("addWithKey", "k")).toEqual(refusal);
+        await start(at, "new");
+        await expectStatus(at, { isCaughtUp: true });
+        if (at < 2) expect(await newClient.call("addWithKey", "k")).toEqual(refusal);
+        for (const caller of [client, newClient]) await add(caller);
+      }
+      for (const caller of [newClient, ...nodes])
+        expect(await caller.call("addWithKey", "k")).toBe(8);
+    });
+
     test("after a full stop, the state, a failed timer and an old client continue", async () => {
       const { nodes, client, start, stop, add, expectStatus, expectState } =
         await startOldCluster();

@@ -6,7 +6,8 @@ import * as raft from "@quorate/raft";
 const { algorithm, nodes, hasReminders, hasBug, keepsState, ...options } = JSON.parse(
   process.argv[2],
 );
-const { connect, replicate } = { raft, paxos }[algorithm];
+// Only the new release has `withIdempotencyKey`.
+const { connect, replicate, withIdempotencyKey } = { raft, paxos }[algorithm];
 const problems = [];
 process.on(
   "warning",
@@ -46,6 +47,10 @@ const commands = {
         ),
       ),
     ),
+  addWithKey: (key) =>
+    withIdempotencyKey(handle, key)
+      .actions.add()
+      .catch(({ code, message }) => ({ code, message })),
   read: () => (nodes ? handle.queries.all() : handle.read((state) => state)),
   inspect: () => ({ ...handle.metrics(), ...handle.status(), ...handle.health(), problems }),
   explain: () => handle.explain(),

@@ -124,6 +124,26 @@ describe.each(releases("replicate-timers"))("the timers that $release stored", (
   });
 });
 
+describe.each(releases("replicate-keys"))("the idempotency keys of $release", (recording) => {
+  it.each([
+    ["node", ["restored", "in the snapshot", "in the log"]],
+    ["backup", ["restored"]],
+  ])("%s: each repeat gets its first result", async (source, keys) => {
+    const stored = await storedData(recording);
+    await using node = await raft.replicate({
+      directory: join(stored, source),
+      state: { calls: 0, rung: 0 },
+      actions: { add: () => "a second run" },
+    });
+    if (source === "backup") await node.restore(join(stored, "state.backup"));
+    for (const [at, key] of keys.entries()) {
+      const order = { key, items: new Set([1n]) };
+      const result = await raft.withIdempotencyKey(node, key).actions.add(order);
+      expect(result).toEqual({ order, call: at + 1 });
+    }
+  });
+});
+
 describe.each(releases("declared-shape"))("the shape that $release recorded", (recording) => {
   it.each([
     ["node", { tips: 5, coupons: 1 }],
