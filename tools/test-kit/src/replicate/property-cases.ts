@@ -45,12 +45,15 @@ export function propertyCases(consensus: Consensus): void {
     expect(await done(both.read(whole))).toEqual({ soup: 9, stew: 1 });
   });
 
-  test("is added beside the properties that actions have created", async () => {
-    const run = (state: any): void => void (state.extra = 5);
-    const { start, done } = createLab(consensus, { peers: [] });
-    await done((await start(A, { actions: { run } })).actions.run());
-    expect(await done((await start(A, WITH_TIPS)).actions.run(1))).toBe(1);
-  });
+  test.each([1, 2])(
+    "is added beside the properties that actions have created, in version %i",
+    async (version) => {
+      const run = (state: any): void => void (state.extra = 5);
+      const { start, done } = createLab(consensus, { peers: [] });
+      await done((await start(A, { actions: { run } })).actions.run());
+      expect(await done((await start(A, { ...WITH_TIPS, version })).actions.run(1))).toBe(1);
+    },
+  );
 
   test("is added again after a migration has dropped it", async () => {
     const { start, done } = createLab(consensus, { peers: [] });

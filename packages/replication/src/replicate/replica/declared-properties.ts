@@ -48,14 +48,14 @@ export function declaredOf(
 /** Lists the new properties of the `state` option, if it also lacks one that holds data. */
 export function renamedProperties(
   program: Program,
-  state: object,
+  { state, shape, declared: recorded }: VersionedState,
   declared: readonly string[],
-  shape: Shape | undefined,
 ): string | undefined {
   const undeclared = Object.keys(undeclaredIn(program, state, declared) ?? {});
   const added = undeclared.filter((name) => !Object.hasOwn(state, name));
+  // A property that only actions have created was never in the option.
   const hasDropped = (): boolean =>
-    Object.keys(state).some((name) => isLost(program, state, name, shape));
+    (recorded ?? Object.keys(state)).some((name) => isLost(program, state, name, shape));
   return added.length > 0 && hasDropped() ? added.map(describeValue).join(", ") : undefined;
 }
 

@@ -82,18 +82,15 @@ export async function migrate(
   }
 }
 
-function convert(
-  program: Program,
-  { state, version, shape }: VersionedState,
-  declared: readonly string[],
-): object {
+function convert(program: Program, old: VersionedState, declared: readonly string[]): object {
+  const { state, version, shape } = old;
   if (program.migrate)
     return requireSynchronous(program.migrate(state, version), "migrate") as object;
   const changed = describeChangedKind(program, state, shape);
   if (changed) throw new Error(`the migrate option is missing, and ${changed}`);
   const missing =
     kindOf(state) === kindOf(program.state)
-      ? renamedProperties(program, state, declared, shape)
+      ? renamedProperties(program, old, declared)
       : "the type";
   if (!missing) return state;
   throw new Error(
