@@ -49,11 +49,12 @@ export class BroadcastConnectedStreams<K extends Key, T, Rule> {
     factory: BroadcastProcessFactory<K, T, Rule, StateKey, StateValue, Out>,
   ): DataStream<Out> {
     checkFunction("process", factory);
-    return this.#pipeline.operator<Out>(
+    const stream = this.#pipeline.operator<Out>(
       "broadcastProcess",
       this.#inputs,
       (context, next) =>
         new BroadcastProcessOperator(context, next, this.#keyOf, factory).inputs.channels,
     );
+    return this.#pipeline.identify(stream, factory);
   }
 }

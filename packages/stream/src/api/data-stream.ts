@@ -53,9 +53,10 @@ export class DataStream<T> {
   /** Replaces each record with the result of `transform`. The timestamp stays the same. */
   map<Out>(transform: (value: T, timestampMs: number) => Out): DataStream<Out> {
     checkFunction("map", transform);
-    return this.#pipeline.operator<Out>("map", [this.#output], ({ id }, next) => [
+    const stream = this.#pipeline.operator<Out>("map", [this.#output], ({ id }, next) => [
       new MapOperator(id, next, transform),
     ]);
+    return this.#pipeline.identify(stream, transform);
   }
 
   /** Passes on the records for which `accepts` returns true. */
@@ -65,9 +66,10 @@ export class DataStream<T> {
   filter(accepts: (value: T, timestampMs: number) => boolean): DataStream<T>;
   filter(accepts: (value: T, timestampMs: number) => boolean): DataStream<T> {
     checkFunction("filter", accepts);
-    return this.#pipeline.operator<T>("filter", [this.#output], (_, next) => [
+    const stream = this.#pipeline.operator<T>("filter", [this.#output], (_, next) => [
       new FilterOperator(next, accepts),
     ]);
+    return this.#pipeline.identify(stream, accepts);
   }
 
   /**
@@ -79,9 +81,10 @@ export class DataStream<T> {
     transform: (value: T, emit: (value: Out) => void) => Iterable<Out> | void,
   ): DataStream<Out> {
     checkFunction("flatMap", transform);
-    return this.#pipeline.operator<Out>("flatMap", [this.#output], ({ id }, next) => [
+    const stream = this.#pipeline.operator<Out>("flatMap", [this.#output], ({ id }, next) => [
       new FlatMapOperator(id, next, transform),
     ]);
+    return this.#pipeline.identify(stream, transform);
   }
 
   /** Merges this stream with `others`. The records of each stream stay in order. */
@@ -111,17 +114,19 @@ export class DataStream<T> {
   asyncMap<Out>(call: AsyncCall<T, Out>, options: AsyncMapOptions<T, Out> = {}): DataStream<Out> {
     validate.argument("the call of asyncMap", call, is.function);
     const checked = checkAsyncOptions(options);
-    return this.#pipeline.operator<Out>("asyncMap", [this.#output], (context, next) => [
+    const stream = this.#pipeline.operator<Out>("asyncMap", [this.#output], (context, next) => [
       new AsyncMapOperator(context, next, call, checked),
     ]);
+    return this.#pipeline.identify(stream, call);
   }
 
   /** Joins each record with the current value for its key in an external table or service. */
   lookupJoin<K, Found, Out>(lookup: LookupJoin<T, K, Found, Out>): DataStream<Out> {
     const checked = checkLookupJoin(lookup);
-    return this.#pipeline.operator<Out>("lookupJoin", [this.#output], (context, next) => [
+    const stream = this.#pipeline.operator<Out>("lookupJoin", [this.#output], (context, next) => [
       lookupJoinOperator(context, next, checked),
     ]);
+    return this.#pipeline.identify(stream, ...Object.values(lookup));
   }
 
   /**

@@ -64,13 +64,14 @@ export class KeyedStream<K extends Key, T> {
    */
   reduce(reduce: (before: T, value: T) => T): DataStream<T> {
     checkFunction("reduce", reduce);
-    return this.#pipeline.operator<T>("reduce", [this.#input], (context, next) => [
+    const stream = this.#pipeline.operator<T>("reduce", [this.#input], (context, next) => [
       new RollingOperator(context, next, this.#keyOf, {
         add: (before: T | undefined, value: T) =>
           before === undefined ? deepCopy(value) : applyReduce(reduce, before, value),
         result: (accumulator: T) => accumulator,
       }),
     ]);
+    return this.#pipeline.identify(stream, reduce);
   }
 
   /** For each record, emits the running aggregate of its key, mapped by `result` if it is given. */
@@ -86,13 +87,14 @@ export class KeyedStream<K extends Key, T> {
     checkAggregate(aggregate);
     checkFunction("the result function of aggregate", withKey);
     const toOutput = rejectingPromises("the result function of aggregate", withKey);
-    return this.#pipeline.operator<unknown>("aggregate", [this.#input], (context, next) => [
+    const stream = this.#pipeline.operator<unknown>("aggregate", [this.#input], (context, next) => [
       new RollingOperator(context, next, this.#keyOf, {
         add: (before: Acc | undefined, value: T) => accumulate(aggregate, before, value),
         result: (accumulator: Acc, key: K) => toOutput(aggregate.result(accumulator), key),
         keeps: kindOf(aggregate.create()),
       }),
     ]);
+    return this.#pipeline.identify(stream, aggregate.create, aggregate.add);
   }
 
   /** Runs a custom function that has state and timers for each key. */
@@ -110,7 +112,8 @@ export class KeyedStream<K extends Key, T> {
    * are never retracted.
    */
   topN(options: TopNOptions<T>): DataStream<Ranked<K, T>> {
-    return this.#process("topN", topN(options));
+    const stream = this.#process("topN", topN(options));
+    return this.#pipeline.identify(stream, ...Object.values(options));
   }
 
   /** Groups the records of each key into windows, such as `tumbling(60_000)`. */
@@ -220,7 +223,7 @@ export class KeyedStream<K extends Key, T> {
   ): DataStream<Out> {
     const keys = this.#joinKeys("intervalJoin", right);
     const joined = this.#coProcess(right, "intervalJoin", keys, intervalJoin(interval, join));
-    return this.#pipeline.requireEventTime(joined);
+    return this.#pipeline.requireEventTime(this.#pipeline.identify(joined, join));
   }
 
   /**
@@ -234,7 +237,7 @@ export class KeyedStream<K extends Key, T> {
   ): DataStream<Out> {
     const keys = this.#joinKeys("temporalJoin", versions);
     const joined = this.#coProcess(versions, "temporalJoin", keys, temporalJoin(join, options));
-    return this.#pipeline.requireEventTime(joined);
+    return this.#pipeline.requireEventTime(this.#pipeline.identify(joined, join));
   }
 
   /**
@@ -285,14 +288,16 @@ export class KeyedStream<K extends Key, T> {
         rows.skipUnchanged,
       );
     }
-    return this.#coProcess(right, "tableJoin", keys, tableJoin(join, options));
+    const stream = this.#coProcess(right, "tableJoin", keys, tableJoin(join, options));
+    return this.#pipeline.identify(stream, join);
   }
 
   #process<Out>(kind: string, factory: ProcessFactory<K, T, Out>): DataStream<Out> {
     checkFunction(kind, factory);
-    return this.#pipeline.operator<Out>(kind, [this.#input], (context, next) => [
+    const stream = this.#pipeline.operator<Out>(kind, [this.#input], (context, next) => [
       new ProcessOperator(context, next, this.#keyOf, factory),
     ]);
+    return this.#pipeline.identify(stream, factory);
   }
 
   #coProcess<Right, Out>(
@@ -302,11 +307,12 @@ export class KeyedStream<K extends Key, T> {
     factory: CoProcessFactory<K, T, Right, Out>,
   ): DataStream<Out> {
     const inputs = [{ ...this.#input, keyType: keys.type }, right.#input];
-    return this.#pipeline.operator<Out>(
+    const stream = this.#pipeline.operator<Out>(
       kind,
       inputs,
       (context, next) => new CoProcessOperator(context, next, keys, factory).inputs.channels,
     );
+    return this.#pipeline.identify(stream, factory);
   }
 
   #joinKeys<Right>(

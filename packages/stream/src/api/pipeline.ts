@@ -174,6 +174,17 @@ export class Pipeline {
     return stream;
   }
 
+  /**
+   * Records the user's functions of the operator of `stream`. A later call replaces them.
+   *
+   * @internal
+   */
+  identify<T>(stream: DataStream<T>, ...functions: readonly unknown[]): DataStream<T> {
+    const at = stream.output.from;
+    this.#nodes[at] = { ...(this.#nodes[at] as GraphNode), functions };
+    return stream;
+  }
+
   /** @internal */
   checkSame(other: Pipeline): void {
     if (other === this) return;

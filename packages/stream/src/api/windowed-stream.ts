@@ -122,12 +122,15 @@ export class WindowedStream<K extends Key, T> {
     if (assigner.isMerging && !aggregate.merge) {
       throw new StreamError("invalid-option", "session windows need an aggregate with merge(a, b)");
     }
-    return this.#operator<Acc, Agg, unknown>({
-      aggregate,
-      hasOwnMerge: aggregate.merge !== undefined && !isReducing(aggregate),
-      result: (value, window, emit) => emit(result(value, window)),
-      elements: undefined,
-    });
+    return this.#operator<Acc, Agg, unknown>(
+      {
+        aggregate,
+        hasOwnMerge: aggregate.merge !== undefined && !isReducing(aggregate),
+        result: (value, window, emit) => emit(result(value, window)),
+        elements: undefined,
+      },
+      [aggregate.create, aggregate.add],
+    );
   }
 
   /** Same as `aggregate`, with the first record of each window as the initial value. */
@@ -141,28 +144,35 @@ export class WindowedStream<K extends Key, T> {
     result: (value: T, window: KeyedWindow<K>) => T = (value) => value,
   ): DataStream<T> {
     checkFunction("reduce", reduce);
-    return this.aggregate(reducing(reduce), result);
+    const stream = this.aggregate(reducing(reduce), result);
+    return this.#windowing.pipeline.identify(stream, reduce);
   }
 
   /** Calls `process` with all elements of a window. `aggregate` needs less memory. */
   process<Out>(process: WindowFunction<K, T, Out>): DataStream<Out> {
     checkEmits("process", process, "elements, window, emit");
-    process = rejectingPromises("process", process);
+    const result = rejectingPromises("process", process);
     const { evictor, maxElements = MAX_ELEMENTS } = this.#windowing;
     const elements = { maxElements, evictor };
     if (!evictor) {
-      return this.#operator<T[], readonly T[], Out>({
-        aggregate: valuesOf<T>(),
-        result: process,
-        elements,
-      });
+      return this.#operator<T[], readonly T[], Out>(
+        {
+          aggregate: valuesOf<T>(),
+          result,
+          elements,
+        },
+        [process],
+      );
     }
     const aggregate = elementsOf<T>() as unknown as Aggregate<T, WindowElement<T>[], readonly T[]>;
-    return this.#operator<WindowElement<T>[], readonly T[], Out>({
-      aggregate,
-      result: process,
-      elements,
-    });
+    return this.#operator<WindowElement<T>[], readonly T[], Out>(
+      {
+        aggregate,
+        result,
+        elements,
+      },
+      [process],
+    );
   }
 
   #operator<Acc, Agg, Out>(
@@ -170,6 +180,7 @@ export class WindowedStream<K extends Key, T> {
       WindowSpec<K, T, Acc, Agg, Out>,
       "aggregate" | "hasOwnMerge" | "result" | "elements"
     >,
+    functions: readonly unknown[],
   ): DataStream<Out> {
     const { pipeline, input, keyOf, assigner, trigger, lateTag } = this.#windowing;
     const { allowedLatenessMs = 0 } = this.#windowing;
@@ -189,6 +200,7 @@ export class WindowedStream<K extends Key, T> {
     const results = pipeline.operator<Out>("window", [input], (context, next) => [
       new WindowOperator(context, next, keyOf, fullSpec),
     ]);
+    pipeline.identify(results, ...functions);
     return assigner.domain === "event" && !isGlobal ? pipeline.requireEventTime(results) : results;
   }
 

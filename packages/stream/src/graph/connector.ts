@@ -78,6 +78,12 @@ export interface Source<T> {
    * @default false
    */
   readonly isEndless?: boolean;
+  /**
+   * What the source reads, such as its directory or topics. It tells sources without a name apart.
+   *
+   * @internal
+   */
+  readonly identity?: string;
   /** Called once per subtask, at the start and at each restart. */
   open(context: SourceContext): SourceReader<T> | Promise<SourceReader<T>>;
   /**

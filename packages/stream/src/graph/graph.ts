@@ -27,6 +27,8 @@ interface BaseNode {
   readonly id: string;
   /** True if the ID was generated from the kind and position, which an edit can change. */
   readonly hasDefaultId?: boolean;
+  /** The user's functions, whose text tells the node from others of its kind. */
+  readonly functions?: readonly unknown[];
   /** The type of the node, such as `map` or `window`. */
   readonly kind: string;
   readonly inputs: readonly GraphInput[];

@@ -1,3 +1,4 @@
+import { crc32 } from "node:zlib";
 import type { Graph, GraphNode } from "./graph.ts";
 import { stagesOf } from "./stages.ts";
 
@@ -9,6 +10,15 @@ export interface ShapeNode {
   readonly inputs: readonly string[];
   /** The ID of the operator that the node belongs to: its own, unless it is a stage. */
   readonly operator: string;
+  /** Earlier checkpoints have none. */
+  readonly checksums?: Checksums | undefined;
+}
+
+interface Checksums {
+  /** Covers the text of the node's functions, or the identity of its source. */
+  readonly own: number;
+  /** Also covers its key functions and the stateless nodes in front of it. */
+  readonly path: number;
 }
 
 /** The sources, stateful operators and sinks of a graph, in graph order. */
@@ -22,20 +32,64 @@ export function shapeOf(graph: Graph): Shape {
   for (const [at, { id }] of graph.entries()) {
     for (const [, stage] of stagesOf(graph, at)) owners.set(stage, id);
   }
+  const checksums = checksumsOf(graph);
   const outputs: (readonly string[])[] = [];
   for (const [at, { id, kind, inputs: edges }] of graph.entries()) {
     // Every node feeds the dead letters, so those edges identify none.
     const inputs = kind === "deadLetters" ? [] : edges.flatMap(({ from }) => outputs[from] ?? []);
     const isStateless = STATELESS_KINDS.has(kind);
     outputs.push(isStateless || kind === "union" ? inputs : [id]);
-    if (!isStateless) shape.push({ id, kind, inputs, operator: owners.get(at) ?? id });
+    const operator = owners.get(at) ?? id;
+    if (!isStateless) shape.push({ id, kind, inputs, operator, checksums: checksums[at] });
   }
   return shape;
 }
 
+/** A minifier may deal out such names differently in each build. */
+const SHORT_VARIABLE = /(?<![\w$."'`])[a-z_$][\w$]?(?![\w$])/gi;
+
+function textOf(value: unknown): string {
+  return typeof value === "function" ? String(value).replaceAll(SHORT_VARIABLE, "_") : "";
+}
+
+function checksumsOf(graph: Graph): readonly Checksums[] {
+  const checksums: Checksums[] = [];
+  for (const node of graph) {
+    const code = node.role === "source" ? node.source.identity : node.functions?.map(textOf);
+    const own = crc32(JSON.stringify([node.kind, code]));
+    const inputs = node.inputs.map(({ from, tag, exchange }) => [
+      STATELESS_KINDS.has((graph[from] as GraphNode).kind) && checksums[from]?.path,
+      tag,
+      exchange?.by === "key" && textOf(exchange.keyOf),
+    ]);
+    checksums.push({ own, path: crc32(JSON.stringify([own, inputs])) });
+  }
+  return checksums;
+}
+
+/**
+ * Maps each generated ID whose node has lost a checksum to the ID of another unnamed node that has
+ * gained it. A checksum that has merely changed proves nothing, because functions may be edited.
+ */
+export function movedIds(before: Shape, graph: Graph): ReadonlyMap<string, string> {
+  const unnamed = new Set(graph.filter((node) => node.hasDefaultId).map(({ id }) => id));
+  const now = shapeOf(graph).filter(({ id, kind }) => unnamed.has(id) && kind !== "union");
+  const moved = new Map<string, string>();
+  for (const field of ["own", "path"] as const) {
+    const old = new Map(before.map(({ id, checksums }) => [id, checksums?.[field]]));
+    const changed = now.filter(({ id, checksums }) => checksums?.[field] !== old.get(id));
+    const gained = Map.groupBy(changed, ({ checksums }) => checksums?.[field]);
+    for (const { id } of changed) {
+      const other = gained.get(old.get(id))?.shift();
+      if (other) moved.set(id, other.id);
+    }
+  }
+  return moved;
+}
+
 /**
  * Returns the IDs that `graph` has generated for a node that may not be the one with that ID in
- * `before`. Functions cannot be compared, so a node is the same if the shape is unchanged, if it
+ * `before`. Functions may be edited, so a node is the same if the shape is unchanged, if it
  * feeds a sink or named operator whose whole upstream shape is unchanged, or if in both shapes it is
  * the only one of its kind that feeds the same sinks and named operators.
  */

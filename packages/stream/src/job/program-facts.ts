@@ -1,7 +1,7 @@
 import { StreamError } from "../base/stream-error.ts";
 import type { StateCodec, StoredLayer } from "../core/state/layer.ts";
 import { defaultKindOf, type Graph } from "../graph/graph.ts";
-import { ambiguousIds, type Shape, shapeOf } from "../graph/shape.ts";
+import { ambiguousIds, movedIds, type Shape, shapeOf } from "../graph/shape.ts";
 
 /**
  * Facts about the program that wrote a checkpoint. They are fields of its first source's state,
@@ -49,8 +49,9 @@ export function matchState(
   const ambiguous = (
     before ? ambiguousIds(before, graph) : ambiguousWithoutShape(new Set(stored.keys()), graph)
   ).filter((id) => stored.has(id));
-  const refused = ambiguous.filter((id) => defaultKindOf(id) !== "union");
-  if (refused.length > 0) throw ambiguousState(refused, before ?? []);
+  const moved = movedIds(before ?? [], graph);
+  const refused = [...ambiguous, ...moved.keys()].filter((id) => defaultKindOf(id) !== "union");
+  if (refused.length > 0) throw ambiguousState(refused, before ?? [], moved);
   const keyTypes = new Map(facts.flatMap((state) => state.keyTypes));
   for (const { id, inputs } of graph) {
     const keyType = inputs[0]?.keyType;
@@ -75,12 +76,17 @@ function ambiguousWithoutShape(stored: ReadonlySet<string>, graph: Graph): reado
     .map(({ id }) => id);
 }
 
-function ambiguousState(ids: readonly string[], before: Shape): StreamError {
+function ambiguousState(
+  ids: readonly string[],
+  before: Shape,
+  moved: ReadonlyMap<string, string>,
+): StreamError {
   const operatorOf = (id: string): string => before.find((node) => node.id === id)?.operator ?? id;
   const lines = [...new Set(ids.map(operatorOf))].map((id) => {
     const readers = before.filter(({ inputs }) => inputs.includes(id)).map((node) => node.id);
     const place = readers.length > 0 ? `, which fed ${readers.join(" and ")}` : "";
-    return `.named(${JSON.stringify(id)}) after the earlier program's ${defaultKindOf(id)}${place}`;
+    const now = moved.has(id) ? ` (its code is now at ${moved.get(id)})` : "";
+    return `.named(${JSON.stringify(id)}) after the earlier program's ${defaultKindOf(id)}${place}${now}`;
   });
   const message =
     "the pipeline has changed since its checkpoint, so a source or operator without a name could " +

@@ -11,6 +11,7 @@ import {
   memoryCheckpoints,
   MemorySink,
   noEventTime,
+  type ProcessFactory,
   type RunOptions,
   runPipeline,
   tumbling,
@@ -25,6 +26,8 @@ interface Step {
   readonly kind: "source" | "aggregate" | "process" | "map" | "filter" | "union" | "sink";
   readonly inputs: readonly number[];
   readonly name?: string | undefined;
+  /** The text of its function, or what a source reads. By default, all nodes have the same. */
+  readonly code?: string;
 }
 type Program = readonly Step[];
 type Choose = (count: number) => number;
@@ -79,6 +82,20 @@ function reordered(program: Program, choose: Choose): Program {
   return order;
 }
 
+/** Exchanges two nodes of one kind, which leaves the shape of the graph as it is. */
+function swapped(program: Program, choose: Choose): Program {
+  const unnamed = program.filter((step) => hasState(step) && !step.name);
+  const groups = [...Map.groupBy(unnamed, ({ kind }) => kind).values()];
+  const group = groups.find(({ length }) => length > 1);
+  if (!group) return program;
+  const [a, b] = group.slice(choose(group.length - 1)) as [Step, Step];
+  const other = (uid: number): number => (uid === a.uid ? b.uid : uid === b.uid ? a.uid : uid);
+  return program.map((step) => ({ ...step, uid: other(step.uid), inputs: step.inputs.map(other) }));
+}
+
+const withCode = (program: Program, codeOf: (uid: number) => string): Program =>
+  program.map((step) => ({ ...step, code: codeOf(step.uid) }));
+
 const ALL_KINDS = ["source", "aggregate", "aggregate", "process", "map", "filter", "sink"] as const;
 
 function generated(choose: Choose): Program {
@@ -106,7 +123,8 @@ async function deploy(
   const streams = new Map<number, DataStream<number>>();
   const found = new Map<number, unknown>();
   const see = (uid: number, stored: unknown): number => (found.getOrInsert(uid, stored), uid);
-  for (const { uid, kind, inputs, name } of program) {
+  for (const { uid, kind, inputs, name, code = "" } of program) {
+    const written = <F extends object>(fn: F): F => Object.assign(fn, { toString: () => code });
     const [input, ...others] = inputs.map((from) => streams.get(from)!) as [DataStream<number>];
     if (kind === "sink") {
       input.to(new MemorySink(), `sink ${uid}`);
@@ -115,6 +133,7 @@ async function deploy(
     const stream = {
       source: () =>
         pipeline.from<number>({
+          identity: code,
           open: ({ subtask, positions }) =>
             subtask > 0 ? [] : [{ records: [1], position: see(uid, positions.get("")) }],
         }),
@@ -123,16 +142,18 @@ async function deploy(
           .keyBy(() => 0)
           .aggregate({
             create: () => -1,
-            add: (stored) => see(uid, stored < 0 ? undefined : stored),
+            add: written((stored: number) => see(uid, stored < 0 ? undefined : stored)),
             result: () => 1,
           }),
       process: () =>
         input
           .keyBy(() => 0)
-          .process<number>((context) => {
-            const owner = context.state.value<number>("owner");
-            return { onRecord: () => (owner.set(see(uid, owner.get())), context.emit(1)) };
-          }),
+          .process<number>(
+            written<ProcessFactory<number, number, number>>((context) => {
+              const owner = context.state.value<number>("owner");
+              return { onRecord: () => (owner.set(see(uid, owner.get())), context.emit(1)) };
+            }),
+          ),
       map: () => input.map((value) => value),
       filter: () => input.filter(() => true),
       union: () => input.union(...others),
@@ -181,14 +202,15 @@ describe("a pipeline that is edited between two runs", () => {
     await fc.assert(
       fc.asyncProperty(choices, async (choose) => {
         const checkpoints = memoryCheckpoints();
-        const before = generated(choose);
+        const before = withCode(generated(choose), String);
         const { ids } = await deploy(before, checkpoints, 1 + choose(2));
         // A node that replaces another in the same place is a changed function, which no run sees.
-        const edit = choose(3);
+        const edit = choose(4);
         let after = edit === 0 ? removed(before, choose) : before;
         if (edit === 1)
           for (let n = choose(2); n >= 0; n--) after = added(after, choose, ALL_KINDS);
-        if (edit === 2 || choose(4) === 0) after = reordered(after, choose);
+        if (edit === 3) after = withCode(swapped(after, choose), String);
+        else if (edit === 2 || choose(4) === 0) after = reordered(after, choose);
         const allowDropped: string[] = [];
         for (let refusals = 0; ; refusals++) {
           const { found, error } = await deploy(after, checkpoints, 1 + choose(2), allowDropped);
@@ -228,6 +250,38 @@ describe("a pipeline that is edited between two runs", () => {
       }),
       { numRuns, endOnFailure: true },
     );
+  });
+
+  it("resumes with edited, equal or minified functions", async () => {
+    await fc.assert(
+      fc.asyncProperty(choices, async (choose) => {
+        const checkpoints = memoryCheckpoints();
+        const before = withCode(generated(choose), () => String(choose(2)));
+        const edited = before.map((step) => (choose(2) === 0 ? step : { ...step, code: "edited" }));
+        const minified = () =>
+          before.map((step) =>
+            step.kind === "source" ? step : { ...step, code: "et"[choose(2)]! },
+          );
+        await deploy(before, checkpoints);
+        for (const after of [edited, withCode(before, () => "equal")])
+          expect((await deploy(after, checkpoints)).found).toEqual(ownState(after, before));
+        await deploy(minified(), checkpoints);
+        expect((await deploy(minified(), checkpoints)).found).toEqual(ownState(before, before));
+      }),
+      { numRuns: Math.ceil(numRuns / 4), endOnFailure: true },
+    );
+  });
+
+  it("is refused if equal operators change places together with their filters", async () => {
+    const checkpoints = memoryCheckpoints();
+    const count = (...filters: ((value: number) => boolean)[]) => {
+      const input = createPipeline().from(fromArray([1, 2, 3]));
+      const [a, b] = filters.map((accepts) => input.filter(accepts).keyBy(Number).reduce(Math.max));
+      return runPipeline(a!.union(b!).to(new MemorySink(), "out"), { checkpoints }).done;
+    };
+    const [small, large] = [(value: number) => value < 3, (value: number) => value >= 3];
+    await count(small, large);
+    await expect(count(large, small)).rejects.toThrow("its code is now at reduce-4");
   });
 
   const totals: Program = [

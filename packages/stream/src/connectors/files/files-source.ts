@@ -166,6 +166,7 @@ export function filesSource<T>(
   const settings = { settledAfterMs: 10 * checked.pollMs, ...checked };
   const disk = inputDisk(fileSystem);
   const source: Source<T> & ReadsFiles = {
+    identity: checked.directory,
     isEndless: settings.follow,
     open(context) {
       // Only one reader can know where a file went, and that no older one is about to be read.

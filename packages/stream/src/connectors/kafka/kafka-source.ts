@@ -146,6 +146,7 @@ export function kafkaSource<T>(
 const TASK_DISCOVERY_MS = 1_000;
 
 export class KafkaSource<T> implements Source<T> {
+  readonly identity: string;
   readonly isEndless: boolean;
   readonly topics: readonly string[];
   /** Undefined if the source reads all partitions. */
@@ -160,6 +161,7 @@ export class KafkaSource<T> implements Source<T> {
     clock: Clock,
     share?: TaskShare,
   ) {
+    this.identity = options.topics.toSorted().join();
     this.isEndless = options.until !== "end";
     this.topics = options.topics;
     this.partitions = options.partitions;

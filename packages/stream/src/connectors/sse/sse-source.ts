@@ -167,6 +167,7 @@ export function sseSource<T>(
     }
   }
   return {
+    identity: name,
     isEndless: true,
     open: (context) => drainingReader((draining) => batches(context, draining), canResume),
   };

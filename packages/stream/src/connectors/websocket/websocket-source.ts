@@ -167,6 +167,7 @@ export function webSocketSource<T, P = never>(
     }
   }
   return {
+    identity: typeof url === "string" ? describeUrl(url) : "",
     isEndless: true,
     open: (context) => drainingReader((draining) => batches(context, draining), canResume),
   };

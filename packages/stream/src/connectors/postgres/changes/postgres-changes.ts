@@ -114,6 +114,7 @@ export function postgresChanges<Tables = Record<string, Record<string, unknown>>
     clock,
   };
   const source: Source<unknown> = {
+    identity: slot,
     isEndless: true,
     checkPositions: (context) => void restoredPosition(context, settings),
     checkSetup: (context) =>
