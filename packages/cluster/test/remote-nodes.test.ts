@@ -54,7 +54,7 @@ describe("the member list", () => {
     const gateway = await open();
     await gateway.keep({ change: { joins: "n2", leaves: "n1" } });
     await using early = await open();
-    early.start(() => ["guests"]);
+    early.start({}, () => ["guests"]);
     await early.firstRead;
     await gateway.keep({ change: undefined, nodeIds: ["n2"] });
     await early.until(({ addedStores }) => addedStores !== undefined);
@@ -66,7 +66,7 @@ describe("the member list", () => {
     await gateway.read();
     await gateway.keep({ nodeIds: ["n2", "n3"] });
     await using late = await open();
-    late.start(() => ["guests", "keys"]);
+    late.start({}, () => ["guests", "keys"]);
     await late.until(({ addedStores }) => addedStores?.["keys"] !== undefined);
     expect(late.known.addedStores).toEqual({
       guests: { voters: ["n2"] },

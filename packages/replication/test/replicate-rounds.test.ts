@@ -277,13 +277,9 @@ test.each([
   const values = [1, 2].flatMap(() => {
     const { replicas, submit } = createReplicas(definition);
     const submissions = [submit([["draw", []]])];
-    const { round } = runRound(
-      toProgram(definition),
-      replicas[0],
-      submissions,
-      STILL,
+    const { round } = runRound(toProgram(definition), replicas[0], submissions, STILL, {
       isUnpredictable,
-    );
+    });
     return unwrap(resultsOf(round)[0]);
   });
   expect(new Set(values).size).toBe(distinct);

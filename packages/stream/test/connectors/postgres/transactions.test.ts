@@ -57,7 +57,7 @@ describe("inTransaction", () => {
       client.emit("error", new Error("terminated"));
       await client.query("BAD");
     });
-    await expect(work).rejects.toThrow("syntax error");
+    await expect(work).rejects.toThrow("terminated");
     expect(pool.log).toEqual(["dropped"]);
   });
 });
