@@ -53,9 +53,10 @@ function findInArray(array: readonly unknown[], allowsNull?: boolean): string | 
 export function isOpaque(value: object): boolean {
   if (ArrayBuffer.isView(value) || value instanceof Error || Error.isError(value)) return true;
   if (value instanceof Map || value instanceof Set) return true;
-  const isData = (member: unknown): boolean => typeof member !== "function";
-  if (Array.isArray(value) || Object.values(value).some(isData)) return false;
-  if (Symbol.iterator in value || Symbol.toStringTag in value) return true;
+  if (Array.isArray(value)) return false;
+  if (Symbol.iterator in value || Symbol.toStringTag in value)
+    return Object.values(value).every((each) => each === undefined || typeof each === "function");
+  if (Object.keys(value).length > 0) return false;
   const members = Object.getOwnPropertyDescriptors(Object.getPrototypeOf(value) ?? {});
   return Object.entries(members).some(([name, member]) => "get" in member && name !== "__proto__");
 }
