@@ -4,7 +4,7 @@ import { sql } from "drizzle-orm";
 import { drizzle } from "drizzle-orm/mysql2";
 import { Kysely, MysqlDialect } from "kysely";
 import mysql2 from "mysql2/promise";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
 const ADD = "update items set n = n + 1 where id = 1";
 const SERVERS = [
@@ -109,12 +109,10 @@ for (const { name, missing, start } of SERVERS) {
       expect(outcome).toMatchObject({ reason: expect.stringMatching(/temporary tables/i) });
     });
 
-    it("warns of a statement-based binary log", async () => {
-      const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-      onTestFinished(() => warn.mockRestore());
-      for (const [format, warnings] of [
-        ["MIXED", 0],
-        ["STATEMENT", 1],
+    it("refuses a statement-based binary log", async () => {
+      for (const [format, outcome] of [
+        ["MIXED", "started"],
+        ["STATEMENT", "unsuitable"],
       ]) {
         const pool = mysql2.createPool({
           host: "127.0.0.1",
@@ -125,9 +123,12 @@ for (const { name, missing, start } of SERVERS) {
         onTestFinished(() => pool.end());
         await pools.admin.query(`set global binlog_format = ${format}`);
         await using tx = coordinator(pool);
-        await tx.start();
-        const texts = warn.mock.calls.map(([text]) => String(text));
-        expect(texts.filter((text) => text.includes("binlog_format"))).toHaveLength(warnings);
+        expect(
+          await tx.start().then(
+            () => "started",
+            ({ code }) => code,
+          ),
+        ).toBe(outcome);
       }
     });
   });
