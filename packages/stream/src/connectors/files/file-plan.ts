@@ -181,8 +181,10 @@ function succession(file: SeenFile, known: KnownFile, isReplaced: boolean): numb
     return (entry.createdAtMs ?? -Infinity) > (missingSinceMs ?? Infinity) ? 0 : 4;
   if (file.isArchive) return Number((entry.modifiedAtMs ?? Infinity) >= (modifiedAtMs ?? 0));
   // The file was rotated by copying or compressing it.
-  const [base, knownBase] = [posix.basename(name), posix.basename(known.name)];
-  const [directory, knownDirectory] = [posix.dirname(name), posix.dirname(known.name)];
+  const base = posix.basename(name);
+  const knownBase = posix.basename(known.name);
+  const directory = posix.dirname(name);
+  const knownDirectory = posix.dirname(known.name);
   const isNear = directory === knownDirectory || posix.dirname(directory) === knownDirectory;
   if (isNear && (earlierNames(base).includes(knownBase) || base.startsWith(`${knownBase}.`))) {
     if (isReplaced || isCompressed || isLog(known) || isNumbered(name, known.name))

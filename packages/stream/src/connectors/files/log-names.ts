@@ -50,7 +50,8 @@ export function namesAbove(name: string): readonly string[] {
  * even if the file is not known to be a log, while `orders-2024-01-31.csv` is another export.
  */
 export function isNumbered(name: string, log: string): boolean {
-  const [base, logBase] = [uncompressedName(posix.basename(name)), posix.basename(log)];
+  const base = uncompressedName(posix.basename(name));
+  const logBase = posix.basename(log);
   return base !== logBase && base.startsWith(logBase) && !PROCESS_ID.test(base);
 }
 
@@ -68,7 +69,8 @@ export function shapeOf(name: string): string {
 
 /** Whether a rotator that shifts its files can turn `before` into `name`, as `a.1` into `a.2.gz`. */
 export function hasHigherCounter(name: string, before: string): boolean {
-  const [a, b] = [uncompressedName(name), uncompressedName(before)];
+  const a = uncompressedName(name);
+  const b = uncompressedName(before);
   const isAlike = a.replaceAll(COUNTERS, "0") === b.replaceAll(COUNTERS, "0");
   return isAlike && (a.length - b.length || Number(a > b)) > 0;
 }

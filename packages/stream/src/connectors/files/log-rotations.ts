@@ -134,7 +134,8 @@ export class Rotations {
 
   /** Whether the file under a log's name has changed, but has not been replaced. */
   #isInPlace(log: string): boolean | undefined {
-    const [file, known] = [this.#files.get(log), this.#loose.get(log)];
+    const file = this.#files.get(log);
+    const known = this.#loose.get(log);
     return file && known ? isSameFile(file.entry, known.position) : false;
   }
 }
