@@ -125,8 +125,10 @@ export class Rotations {
     if (isBeside && isNumbered(name, log)) return exists || isLogName(log);
     if (isBeside && uncompressedName(name) === log)
       return known !== undefined || this.#compressed.has(shapeOf(log));
-    if (shapes || !exists || posix.basename(name) === posix.basename(log)) return false;
-    if (isBeside) return !isOtherInstance(name, log);
+    if (!exists || posix.basename(name) === posix.basename(log)) return false;
+    // A log's rotator can be reconfigured, so an earlier shape does not exclude this one.
+    if (isBeside) return (!shapes || isLogName(log)) && !isOtherInstance(name, log);
+    if (shapes) return false;
     if (!known) return (entry.modifiedAtMs ?? Infinity) > this.#forgottenAtMs;
     // A position with content would have shown the subdirectory, unless its file is deleted.
     return isEmpty(known) || this.#continued.get(log)?.known === known;
