@@ -409,8 +409,8 @@ describe.skipIf(missing !== "")(`postgresViews without superuser rights${missing
     );
 
     it.for([
-      ["reads", "WHERE true", "ALTER TABLE t ADD note text"],
-      ["reads", "WHERE true", "CREATE INDEX CONCURRENTLY ON low (v)"],
+      ["reads", "WHERE (true)", "ALTER TABLE t ADD note text"],
+      ["reads", "WHERE (true)", "CREATE INDEX CONCURRENTLY ON low (v)"],
       ["rebuilds an output", "ANALYZE pg_temp", "ALTER TABLE sums ADD note text"],
       ["updates an output", "s.weight = -1", "ALTER TABLE sums ADD note text"],
     ] as const)(
@@ -429,7 +429,7 @@ describe.skipIf(missing !== "")(`postgresViews without superuser rights${missing
 
     it("does not give way to an index build on another table", async () => {
       const relay = await startRelay(() => server.port);
-      relay.hangAt = "WHERE true";
+      relay.hangAt = "WHERE (true)";
       let isIndexWaiting = false;
       const clock = timingOutWhile(() => isIndexWaiting && warnings.length === 0);
       start(sums, {}, relay.port, clock);
@@ -444,12 +444,12 @@ describe.skipIf(missing !== "")(`postgresViews without superuser rights${missing
 
     it("finishes a rebuild after maxGiveWayMs, although a lock interrupts every one", async () => {
       const relay = await startRelay(() => server.port);
-      relay.hangAt = "WHERE true";
+      relay.hangAt = "WHERE (true)";
       let isLockWaiting = false;
       const clock = timingOutWhile(() => isLockWaiting && warnings.length < 2);
       const run = start(sums, { maxGiveWayMs: 1 }, relay.port, clock);
       await expect.poll(() => relay.hangAt, WAIT).toBeUndefined();
-      relay.hangAt = "WHERE true";
+      relay.hangAt = "WHERE (true)";
       await sql("BEGIN; LOCK t; COMMIT");
       await expect.poll(() => relay.hangAt, WAIT).toBeUndefined();
       const locking = sql("BEGIN; LOCK t; COMMIT");
@@ -511,7 +511,7 @@ describe.skipIf(missing !== "")(`postgresViews without superuser rights${missing
     await expect(run.done).rejects.toMatchObject({ code: "record-failed" });
   });
 
-  it.for(["SELECT pg_backend_pid()", "WHERE true"])(
+  it.for(["SELECT pg_backend_pid()", "WHERE (true)"])(
     "lets the later release win over one that was held up at %j",
     async (text) => {
       const relay = await startRelay(() => server.port);
@@ -681,7 +681,7 @@ describe.skipIf(missing !== "")(`postgresViews without superuser rights${missing
     await expect.poll(isKept, { ...WAIT, interval: 200 }).toBe(false);
   });
 
-  it.for(["BEGIN", "COMMIT\0", "WHERE true"])(
+  it.for(["BEGIN", "COMMIT\0", "WHERE (true)"])(
     "recovers when one connection hangs at %j",
     async (text) => {
       const relay = await startRelay(() => server.port);
@@ -689,7 +689,7 @@ describe.skipIf(missing !== "")(`postgresViews without superuser rights${missing
       const clock = timingOutWhile(() => relay.isHanging === true, 700);
       const run = await live(sums, { timeoutMs: 700 }, relay.port, clock);
       relay.hangAt = text;
-      await sql(text === "WHERE true" ? "TRUNCATE high" : UPDATE); // Only a snapshot sends that.
+      await sql(text === "WHERE (true)" ? "TRUNCATE high" : UPDATE); // Only a snapshot sends that.
       await expectCurrent(run);
       expect(relay.hangAt).toBeUndefined();
     },
