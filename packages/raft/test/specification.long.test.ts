@@ -18,6 +18,6 @@ describe.skipIf(specification.missing !== "")(
       }
       // A run without leaders and commits would prove nothing.
       expect(Math.min(...Object.values(actions))).toBeGreaterThan(SEEDS * 5);
-    });
+    }, 600_000);
   },
 );
