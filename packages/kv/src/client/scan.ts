@@ -26,6 +26,8 @@ const PAGE_KEYS = 1_000;
 const PAGE_BYTES = 1_048_576;
 /** A larger step between two pages may be a restore, after which old revisions prove nothing. */
 const MAX_REVISIONS_PER_PAGE = 1_000_000;
+/** After so many writes since its first page, a scan prepares for a compaction. */
+const BUSY_REVISIONS = 500;
 /** Options of `range`, such as `keysOnly`, are passed on to it. A scan reports no count. */
 type AllOptions = Omit<RangeOptions, "countOnly" | "revision"> & ScanOptions;
 const { countOnly: _countOnly, ...PAGE_RULES } = RANGE_RULES;
@@ -67,7 +69,7 @@ export async function* scan(
   let limit = pageKeys;
   /** The store's revision at the last page. */
   let storeRevision = 0;
-  /** The number of keys after the last page. Counted only once writes may lead to a compaction. */
+  /** The number of keys after the last page, once a compaction is likely. `NaN` if counting failed. */
   let unread: number | undefined;
   const page = async (range: KeyRange): Promise<RangeResult> => {
     if (total) limit = Math.min(limit || Infinity, remaining);
@@ -110,11 +112,13 @@ export async function* scan(
     const next = Buffer.concat([ascending.at(-1)!.key, Buffer.of(0)]);
     const passed = { key: rest.key, rangeEnd: next };
     rest = { ...rest, key: next };
+    const written = result.revision - (storeRevision || result.revision);
+    const isBusy =
+      2 * written >= kvs.length || result.revision - options.revision! >= BUSY_REVISIONS;
     storeRevision = result.revision;
     if (unread !== undefined) unread -= kvs.length;
-    else if (pinsFirstPage && 2 * (storeRevision - options.revision!) >= kvs.length) {
-      unread = await countKeys(kv, rest, options);
-    }
+    else if (pinsFirstPage && isBusy)
+      unread = await countKeys(kv, rest, options).catch(() => Number.NaN);
     // A page in descending key order has skipped all the remaining keys.
     const continues =
       target === "key" ? isInKeyOrder : await hasEveryKey(kv, result, passed, options);
@@ -126,17 +130,16 @@ export async function* scan(
   }
 }
 
-/** Returns `NaN` if the count fails, which must not fail a scan that may never need it. */
-function countKeys(
+/** Counts in pages, because one count would block the node for as long as the range is large. */
+async function countKeys(
   kv: Pick<KvClient, "range">,
   { key, rangeEnd }: KeyRange,
   { revision, consistency, signal, timeoutMs }: RangeOptions,
 ): Promise<number> {
-  const options = { revision, consistency, signal, timeoutMs, countOnly: true } as RangeOptions;
-  return kv.range({ key, rangeEnd }, options).then(
-    ({ count }) => count,
-    () => Number.NaN,
-  );
+  const options = { revision, consistency, signal, timeoutMs, keysOnly: true } as ScanOptions;
+  let count = 0;
+  for await (const _ of scan(kv, { key, rangeEnd }, options)) count++;
+  return count;
 }
 
 /**
