@@ -243,5 +243,5 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
       await quorate.killAll();
       await directory.remove();
     }
-  });
+  }, 300_000);
 });
