@@ -3,7 +3,12 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { firstOrders } from "@quorate/food-ordering/load/internal";
 import { BuiltCommand } from "@quorate/test-kit/built-command";
-import { COMMAND, type TemporaryDirectory, temporaryDirectory } from "./child.ts";
+import {
+  COMMAND,
+  hideOutageWarnings,
+  type TemporaryDirectory,
+  temporaryDirectory,
+} from "./child.ts";
 
 const TIMEOUT_MS = 180_000;
 
@@ -12,6 +17,7 @@ describe("the acceptance run of a cluster", { timeout: TIMEOUT_MS }, () => {
   let directory: TemporaryDirectory;
 
   beforeAll(async () => {
+    hideOutageWarnings();
     directory = await temporaryDirectory();
   });
 

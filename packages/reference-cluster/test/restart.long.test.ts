@@ -1,7 +1,7 @@
 import { readdir } from "node:fs/promises";
 import { flagsFor } from "@quorate/test-kit/operator";
-import { describe, expect, it, vi } from "vitest";
-import { isAlive } from "./child.ts";
+import { beforeAll, describe, expect, it, vi } from "vitest";
+import { hideOutageWarnings, isAlive } from "./child.ts";
 import { commandInDirectory } from "./command-in-directory.ts";
 import { place, statusOf } from "./gateway-calls.ts";
 
@@ -11,6 +11,7 @@ const SMALL = ["--no-live", "--services", "1", "--dispatchers", "0"];
 
 describe("a cluster that is restarted on its data directory", { timeout: TIMEOUT_MS }, () => {
   const quorate = commandInDirectory("--no-workload");
+  beforeAll(hideOutageWarnings);
 
   it("retains its orders and configuration, and Ctrl-C leaves no process behind", async () => {
     const first = quorate.up();

@@ -133,7 +133,7 @@ export class ConnectQueue {
   }
 
   #timeoutError(timeoutMs: number): TransportError {
-    const message = `no connection to ${this.#peer} within ${timeoutMs} ms`;
+    const message = `no connection to ${this.#peer} within ${Math.round(timeoutMs)} ms`;
     const cause = this.#lastError();
     if (!cause) return new TransportError("unreachable", message);
     return new TransportError("unreachable", `${message}: ${cause.message}`, { cause });
