@@ -41,6 +41,13 @@ describe.each(["raft", "paxos"])(
       const add = async (caller) => {
         expect(await caller.call("act", [["add"]])).toEqual([{ value: ++calls }]);
       };
+      const addMany = async (caller) => {
+        const results = await caller.call(
+          "act",
+          Array.from({ length: 400 }, () => ["add"]),
+        );
+        expect(results).toEqual(Array.from({ length: 400 }, () => ({ value: ++calls })));
+      };
       const expectStatus = (at, status) =>
         expect.poll(() => nodes[at].call("inspect"), SOON).toMatchObject(status);
       const expectState = async (readers, rung) => {
@@ -50,11 +57,11 @@ describe.each(["raft", "paxos"])(
       await Promise.all(NAMES.map((_, at) => start(at, "old")));
       const client = await launch("old", { nodes: peers });
       await add(client);
-      return { nodes, client, launch, peers, start, stop, add, expectStatus, expectState };
+      return { nodes, client, launch, peers, start, stop, add, addMany, expectStatus, expectState };
     }
 
     test("old and new nodes and clients serve each other, in a rolling update and its rollback", async () => {
-      const { nodes, client, launch, peers, start, stop, add, expectStatus, expectState } =
+      const { nodes, client, launch, peers, start, stop, add, addMany, expectStatus, expectState } =
         await startOldCluster();
       const clients = [client, await launch("new", { nodes: peers })];
       await client.call("act", [["remind", "tea", 0]]);
@@ -65,6 +72,7 @@ describe.each(["raft", "paxos"])(
           await start(at, release);
           await expectStatus(at, { isCaughtUp: true, failedTimers: 1, problems: [] });
           for (const caller of [...clients, ...nodes]) await add(caller);
+          for (const caller of [...clients, ...nodes]) await addMany(caller);
         }
         await expectState([...clients, ...nodes], []);
       }

@@ -51,3 +51,12 @@ test("a timer's result is not copied, and a promise still fails the timer", asyn
   await cluster.client.actions.watched();
   expect(copies).toBeGreaterThan(0);
 });
+
+test("a client's concurrent calls succeed, although their results together exceed the limit", async () => {
+  const { cluster } = await start({ read: (_state, length) => new Uint8Array(length) });
+  const { actions } = cluster.client;
+  await actions.read(0);
+  const lengths = [...Array(150).fill(60_000), 4_000_000];
+  const results = await Promise.all(lengths.map((length) => actions.read(length)));
+  expect(results.map(({ length }) => length)).toEqual(lengths);
+});

@@ -8,6 +8,8 @@ const SHORT_BYTES = 32;
  * string instance that it has already used as a key.
  */
 const RECENT_TEXTS: string[] = Array.from({ length: 1_024 }, () => "");
+/** The bytes of each of those strings, which are compared faster than its characters. */
+const RECENT_BYTES = new Uint8Array(RECENT_TEXTS.length * SHORT_BYTES);
 /**
  * A reusable array of character codes for each short length. It lets a string be created in one
  * call, whereas V8 would later have to flatten one that was built by appending.
@@ -127,18 +129,24 @@ export class ByteReader {
 
 /** Returns undefined if a byte is not ASCII. */
 function shortAscii(bytes: Uint8Array, start: number, length: number): string | undefined {
+  if (length === 0) return "";
+  // A few bytes tell most strings apart, and a collision only costs a new string.
+  const last = start + length - 1;
+  const ends = bytes[start]! * 251 + bytes[last]! * 17 + bytes[length > 1 ? last - 1 : last]! * 83;
+  const slot =
+    (ends + bytes[start + (length >> 1)]! * 7 + length * 131) & (RECENT_TEXTS.length - 1);
+  const offset = slot * SHORT_BYTES;
+  let same = 0;
+  while (same < length && RECENT_BYTES[offset + same] === bytes[start + same]) same++;
+  if (same === length && RECENT_TEXTS[slot]!.length === length) return RECENT_TEXTS[slot];
   const codes = CODES[length]!;
-  let hash = 0;
+  RECENT_TEXTS[slot] = "";
   for (let at = 0; at < length; at++) {
     const byte = bytes[start + at]!;
     if (byte >= 0x80) return undefined;
-    codes[at] = byte;
-    hash = (31 * hash + byte) & (RECENT_TEXTS.length - 1);
+    codes[at] = RECENT_BYTES[offset + at] = byte;
   }
-  const recent = RECENT_TEXTS[hash]!;
-  let isSame = recent.length === length;
-  for (let at = 0; isSame && at < length; at++) isSame = recent.charCodeAt(at) === codes[at];
-  return isSame ? recent : (RECENT_TEXTS[hash] = String.fromCharCode(...codes));
+  return (RECENT_TEXTS[slot] = String.fromCharCode(...codes));
 }
 
 function int32At(bytes: Uint8Array, at: number): number {

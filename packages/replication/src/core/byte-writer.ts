@@ -61,6 +61,23 @@ export class ByteWriter {
     return this;
   }
 
+  /**
+   * Same as `byte`, followed by `name` or `text`, in one pass. Writes nothing and returns false unless
+   * the string is short and ASCII.
+   */
+  taggedAscii(tag: number, lengthBytes: 1 | 4, value: string): boolean {
+    const { length } = value;
+    if (length > SHORT_CHARACTERS) return false;
+    const at = this.#reserve(1 + lengthBytes + length);
+    const bytes = this.#bytes;
+    bytes[at] = tag;
+    if (lengthBytes === 1) bytes[at + 1] = length;
+    else setUint32(bytes, at + 1, length);
+    if (copyAscii(value, bytes, at + 1 + lengthBytes)) return true;
+    this.#at = at;
+    return false;
+  }
+
   /** Writes a 32-bit length and the bytes. */
   bytes(value: Uint8Array): this {
     const at = this.#reserve(4 + value.length);
@@ -111,12 +128,14 @@ export class ByteWriter {
   #reserve(length: number): number {
     const at = this.#at;
     this.#at += length;
-    if (this.#at > this.#bytes.length) {
-      const larger = new Uint8Array(Math.max(this.#at, 2 * this.#bytes.length));
-      larger.set(this.#bytes);
-      this.#bytes = larger;
-    }
+    if (this.#at > this.#bytes.length) this.#grow();
     return at;
+  }
+
+  #grow(): void {
+    const larger = new Uint8Array(Math.max(this.#at, 2 * this.#bytes.length));
+    larger.set(this.#bytes);
+    this.#bytes = larger;
   }
 }
 
@@ -130,15 +149,18 @@ export function setUint32(bytes: Uint8Array, at: number, value: number): void {
 
 /** Returns the number of bytes written. Characters that do not fit before `end` are omitted. */
 function encodeText(value: string, into: Uint8Array, start: number, end: number): number {
-  const { length } = value;
-  if (length <= SHORT_CHARACTERS) {
-    let allBits = 0;
-    for (let at = 0; at < length; at++) {
-      const code = value.charCodeAt(at);
-      into[start + at] = code;
-      allBits |= code;
-    }
-    if (allBits < 0x80) return length;
-  }
+  if (value.length <= SHORT_CHARACTERS && copyAscii(value, into, start)) return value.length;
   return ENCODER.encodeInto(value, into.subarray(start, end)).written;
+}
+
+/** Returns false if a character is not ASCII. */
+function copyAscii(value: string, into: Uint8Array, start: number): boolean {
+  const { length } = value;
+  let allBits = 0;
+  for (let at = 0; at < length; at++) {
+    const code = value.charCodeAt(at);
+    into[start + at] = code;
+    allBits |= code;
+  }
+  return allBits < 0x80;
 }

@@ -48,6 +48,8 @@ const CLIENTS = ["c1", "c2"];
 const CLIENT_PROTOCOL = "quorate.replicate/client";
 /** Longer than the shortest timeout of a call, but too short for a request to fail. */
 const SLOW_REPLY_MS = 1_200;
+/** More than a node of release 0.3.0 takes in one batch. */
+const BURST_CALLS = 140;
 const DURATION_MS = 8_000;
 /** More than one block of a snapshot, so that the steps are encoded after a write to the disk. */
 const PADDING = "x".repeat(260 * 1024);
@@ -257,12 +259,14 @@ class ClientsRun implements SwarmRun<Instance> {
     const addressed = withAddresses(transport);
     // In liveness mode, the slow node could be the only one that can serve.
     const meetsSlowNode = this.#context.mode === "safety" && options.timeoutMs < SLOW_REPLY_MS;
+    const context = this.#context;
     let isLastCall = false;
     let slowNode: string | undefined;
     // A failed `connect()` stops its transport, which this client needs for the next attempt.
     const createTransport = (): Transport => ({
       ...addressed,
       async request(to, protocol, ...rest) {
+        if (Buffer.from(rest[0]).includes("many-calls")) context.cover("batches of many calls");
         const reply = await addressed.request(to, protocol, ...rest);
         if (meetsSlowNode && isLastCall && protocol === CLIENT_PROTOCOL) slowNode ??= to;
         if (to === slowNode) await pause(clock, SLOW_REPLY_MS);
@@ -296,7 +300,13 @@ class ClientsRun implements SwarmRun<Instance> {
         action === "query"
           ? this.#query(client)
           : this.#call(name, (id) => client.actions[action](id, timer, delayMs));
-      pending.push(done.catch((error: unknown) => this.#context.world.fail(error)));
+      const isBurst = name === CLIENTS[0] && pending.length === 8 && this.#readsEarly;
+      const burst = Array.from({ length: isBurst ? BURST_CALLS : 0 }, () =>
+        this.#call(name, (id) => client.actions.append(id, "")),
+      );
+      pending.push(
+        Promise.all([done, ...burst]).catch((error: unknown) => context.world.fail(error)),
+      );
     }
     await Promise.all(pending);
     isLastCall = true;
@@ -446,6 +456,7 @@ export function clientsTarget(name: string, consensus: Consensus): SimulationTar
     coverage: [
       "unknown outcomes",
       "rejections",
+      "batches of many calls",
       "nodes slower than a client's timeout",
       "timers run during faults",
       "cancelled timers",

@@ -42,8 +42,8 @@ export interface BatchRules extends Partial<
 > {
   /** Runs all calls, whatever they write. */
   readonly isUnlimited?: true;
-  /** Asked after each call. */
-  readonly endsEarly?: (() => boolean) | undefined;
+  /** Asked after each call, with the number of calls that have run. */
+  readonly endsEarly?: ((count: number) => boolean) | undefined;
   readonly onResult?: (call: Call, result: CallResult) => void;
 }
 
@@ -128,7 +128,7 @@ export function runBatch(
     }
     results.push(result);
     const isFull = !isUnlimited && output.writer.length + otherBytes > MAX_BATCH_BYTES;
-    if (isFull || endsEarly?.()) break;
+    if (isFull || endsEarly?.(results.length)) break;
   }
   const ran = {
     caller,

@@ -7,8 +7,14 @@ import type { TraceHeaders } from "@quorate/runtime/tracing";
 import { WriteTiming } from "../../driver/write/write-timing.ts";
 import { ReplicationError } from "../../replication-error.ts";
 import { type Call, hasKey } from "../entries/entry.ts";
-import { type SentResult, unwrap } from "../entries/sent-results.ts";
-import { encode, LARGEST_REQUEST_BYTES, type Problem } from "../protocol/client-protocol.ts";
+import { splitResults, type SentResult, unwrap } from "../entries/sent-results.ts";
+import {
+  type CallsRequest,
+  encode,
+  LARGEST_REQUEST_BYTES,
+  MAX_FEW_CALLS,
+  type Problem,
+} from "../protocol/client-protocol.ts";
 import {
   type CallMetrics,
   CALLS,
@@ -20,8 +26,6 @@ import {
 import { decodeValue } from "../state/state-codec.ts";
 import type { NodeLink } from "./node-link.ts";
 
-/** The results of a batch share one reply, so this leaves at least 64 KiB for each. */
-const MAX_BATCH_CALLS = 125;
 const SIZE_LIMIT = { bytes: LARGEST_REQUEST_BYTES, name: "maxRequestBytes" };
 
 /**
@@ -45,11 +49,12 @@ class Pending {
   call!: Call;
   bytes = 0;
   startedMs = 0;
-  timer!: Timer;
+  /** The node that the link used when the call was made. */
+  node: string | undefined;
   resolve!: (result: unknown) => void;
   reject!: (error: unknown) => void;
   signal: Cancellation | undefined;
-  onAbort!: () => void;
+  onAbort: (() => void) | undefined;
   /** Whether an attempt may have reached the log. A failure is then `outcome-unknown`. */
   mayBeApplied = false;
   /** Whether an attempt without a result may be blocking a node, even if it cannot be applied. */
@@ -69,7 +74,7 @@ interface Parts {
 
 /**
  * A client's pending actions and queries. Actions are sent in order, one batch at a time. Once a
- * batch may be in the log, it is repeated unchanged, and replicas skip its duplicates.
+ * batch may be in the log, it is repeated under its number, and replicas skip its duplicates.
  */
 export class ClientCalls {
   /** The time from each call until it settled. */
@@ -89,6 +94,10 @@ export class ClientCalls {
   #calls = 0;
   #failedCalls = 0;
   #isSending = false;
+  /** Same as in the last reply to a batch. */
+  #takesManyCalls = false;
+  /** All calls have the same timeout, so one timer serves them. It is set while any is pending. */
+  #timer: Timer | undefined;
   #onDrained: (() => void) | undefined;
 
   constructor(parts: Parts) {
@@ -162,27 +171,36 @@ export class ClientCalls {
       signal?.throwIfAborted();
       const { call, bytes } = copyCall(name, args, SIZE_LIMIT, key);
       requireRoom(this.#pending.size, this.#pendingBytes, bytes, () => this.#failedCalls++);
-      const { node } = link;
-      const timer = clock.setTimer(timeoutMs, () => {
-        // The node may serve every request, but too slowly for this timeout.
-        link.leave(node);
-        this.#fail(pending, link.problem);
-      });
+      this.#timer ??= clock.setTimer(timeoutMs, this.#expire);
       const pending = new Pending();
       pending.call = call;
       pending.bytes = bytes;
       pending.startedMs = clock.now();
-      pending.timer = timer;
+      pending.node = link.node;
       pending.resolve = resolve;
       pending.reject = reject;
-      pending.signal = signal && sharedSignal(signal);
-      pending.onAbort = () => this.#abort(pending, signal?.reason);
       this.#pending = renewed(this.#pending, this.#calls).add(pending);
-      pending.signal?.addEventListener("abort", pending.onAbort);
+      if (signal) {
+        pending.signal = sharedSignal(signal);
+        pending.onAbort = () => this.#abort(pending, signal.reason);
+        pending.signal.addEventListener("abort", pending.onAbort);
+      }
       this.#pendingBytes += bytes;
       send(pending);
     });
   }
+
+  readonly #expire = (): void => {
+    const { clock, timeoutMs, link } = this.#parts;
+    const nowMs = clock.now();
+    for (const pending of this.#pending) {
+      const leftMs = pending.startedMs + timeoutMs - nowMs;
+      if (leftMs > 0) return void (this.#timer = clock.setTimer(leftMs, this.#expire));
+      // The node may serve every request, but too slowly for this timeout.
+      link.leave(pending.node);
+      this.#fail(pending, link.problem);
+    }
+  };
 
   async #sendInTurn(pending: Pending): Promise<void> {
     if (this.#openQueries < MAX_OPEN_QUERIES) this.#openQueries++;
@@ -214,7 +232,8 @@ export class ClientCalls {
     await Promise.resolve();
     let wait = this.#parts.link.retries();
     while (this.#waiting.length > 0) {
-      const batch = takeBatch(this.#waiting, MAX_BATCH_CALLS).filter((pending) =>
+      const maxCalls = this.#takesManyCalls ? Infinity : MAX_FEW_CALLS;
+      const batch = takeBatch(this.#waiting, maxCalls).filter((pending) =>
         this.#pending.has(pending),
       );
       const unsent = batch.length === 0 ? [] : await this.#sendBatch(batch, wait);
@@ -234,9 +253,16 @@ export class ClientCalls {
   ): Promise<readonly Pending[]> {
     const { caller, link, timeoutMs, clock } = this.#parts;
     const calls = batch.map(({ call }) => call);
-    const message = { kind: "calls", caller, sequence: ++this.#sequence, calls } as const;
+    const message = {
+      kind: "calls",
+      caller,
+      sequence: ++this.#sequence,
+      calls,
+      joinsResults: true,
+    } as const;
+    const kind: CallsRequest["kind"] = calls.length > MAX_FEW_CALLS ? "many-calls" : "calls";
     const isRepeat = batch.some((pending) => pending.isRepeat);
-    let request = encode(isRepeat ? { ...message, isRepeat } : message);
+    let request = encode({ ...message, kind, ...(isRepeat && { isRepeat }) });
     let mayBeSlow = false;
     const traces = CALLS.hasSubscribers ? endQueueing(batch) : undefined;
     let mayBeApplied = false;
@@ -244,20 +270,24 @@ export class ClientCalls {
     do {
       const sentMs = clock.now();
       const reply = await link.send(request, timeoutMs, undefined, traces);
-      if (reply.kind === "results") {
-        const { ran = batch.length, results } = reply;
-        for (const [at, pending] of batch.entries()) {
-          if (at < ran) this.#deliver(pending, "action", results[at]!);
-          else pending.mayBeApplied = false;
-        }
-        return batch.slice(ran);
-      }
+      this.#takesManyCalls = reply.kind === "joined-results" && reply.takesManyCalls;
+      if (reply.kind === "joined-results")
+        return this.#deliverAll(batch, splitResults(reply.results));
+      if (reply.kind === "results")
+        return this.#deliverAll(batch, reply.results.slice(0, reply.ran));
       mayBeApplied ||= reply.kind === "retry" && reply.mayBeApplied;
       if (!mayBeApplied) for (const pending of batch) pending.mayBeApplied = false;
       else {
         for (const pending of batch) pending.isRepeat = true;
         mayBeSlow ||= clock.now() - sentMs >= SLOW_ATTEMPT_MS;
-        request = encode({ ...message, isRepeat: true, ...(mayBeSlow && { mayBeSlow }) });
+        // Any release serves the first calls. Its reply covers all that the earlier attempt has run.
+        const first = calls.slice(0, MAX_FEW_CALLS);
+        request = encode({
+          ...message,
+          calls: first,
+          isRepeat: true,
+          ...(mayBeSlow && { mayBeSlow }),
+        });
       }
       // A rejection says nothing about an earlier attempt, which another node may have accepted.
       if (!mayBeApplied && reply.kind === "rejected") {
@@ -268,6 +298,14 @@ export class ClientCalls {
       } else await wait();
     } while (mayBeApplied && batch.some((pending) => this.#pending.has(pending)));
     return mayBeApplied ? [] : batch;
+  }
+
+  /** Returns the calls after those that have run. */
+  #deliverAll(batch: readonly Pending[], results: readonly Uint8Array[]): readonly Pending[] {
+    for (const [at, result] of results.entries()) this.#deliver(batch[at]!, "action", result);
+    const rest = batch.slice(results.length);
+    for (const pending of rest) pending.mayBeApplied = false;
+    return rest;
   }
 
   #deliver(pending: Pending, kind: "action" | "query", result: Uint8Array): void {
@@ -308,13 +346,15 @@ export class ClientCalls {
   /** Returns false if the call has already settled. */
   #settle(pending: Pending): boolean {
     if (!this.#pending.delete(pending)) return false;
-    this.#waitingQueries.delete(pending);
-    pending.timer.cancel();
-    pending.signal?.removeEventListener("abort", pending.onAbort);
+    if (this.#waitingQueries.size > 0) this.#waitingQueries.delete(pending);
+    pending.signal?.removeEventListener("abort", pending.onAbort!);
     pending.requests?.abort("the query has ended");
     this.#pendingBytes -= pending.bytes;
     this.durations.record(this.#parts.clock.now() - pending.startedMs);
-    if (this.#pending.size === 0) this.#onDrained?.();
+    if (this.#pending.size > 0) return true;
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#onDrained?.();
     return true;
   }
 }

@@ -1,7 +1,7 @@
 import { ReplicationError } from "../../replication-error.ts";
 import type { Shape } from "../definition/shape.ts";
 import type { StoredKey } from "../keys/stored-keys.ts";
-import { decodeValue, encodeValue } from "../state/state-codec.ts";
+import { decodeValue, encodeValue, replaceRoot } from "../state/state-codec.ts";
 import type { TimerWrite } from "../timers/timers.ts";
 import type { EmittedEvent } from "./emitted-events.ts";
 import type { SentResults } from "./sent-results.ts";
@@ -228,7 +228,16 @@ const KINDS: ReadonlySet<unknown> = new Set<Entry["kind"]>([
 ]);
 
 export function encodeEntry(entry: Entry): Uint8Array {
-  return encodeValue(entry, hasKeys(entry) ? FORMAT.keys : FORMAT.writes);
+  return encodeValue(entry, formatOf(entry));
+}
+
+/** Same as `encodeEntry`, but takes the bytes of the calls from the request that they were decoded from. */
+export function encodeBatch(batch: Batch, request: Uint8Array): Uint8Array {
+  return replaceRoot(request, { ...batch, calls: [] }, formatOf(batch)) ?? encodeEntry(batch);
+}
+
+function formatOf(entry: Entry): number {
+  return hasKeys(entry) ? FORMAT.keys : FORMAT.writes;
 }
 
 function hasKeys(entry: Entry): boolean {

@@ -2,6 +2,7 @@
 import type { ReplicationErrorCode } from "../../replication-error.ts";
 import type { TopicEvent } from "../entries/emitted-events.ts";
 import type { Call } from "../entries/entry.ts";
+import type { SentResults } from "../entries/sent-results.ts";
 import type { ActionEvent } from "../history/action-history.ts";
 import { encodeValue } from "../state/state-codec.ts";
 
@@ -15,6 +16,12 @@ export const ATTEMPT_MS = 2_000;
 /** The highest value of a node's `maxRequestBytes`. */
 export const LARGEST_REQUEST_BYTES: number = 8 * 1024 * 1024;
 
+/**
+ * The most calls in a request of the kind `calls`. Release 0.3.0 runs a whole batch, whatever the size
+ * of its results, and this leaves 64 KiB for each. It does not understand `many-calls`.
+ */
+export const MAX_FEW_CALLS = 125;
+
 /** A place in the actions of one cluster. */
 export interface Cursor {
   readonly clusterId: string | undefined;
@@ -22,11 +29,13 @@ export interface Cursor {
 }
 
 export interface CallsRequest {
-  readonly kind: "calls";
+  readonly kind: "calls" | "many-calls";
   readonly caller: string;
-  /** A retry has the same number and the same calls. */
+  /** A retry has the same number, and the same calls or the first of them. */
   readonly sequence: number;
   readonly calls: readonly Call[];
+  /** Whether the client reads `joined-results`. Absent on release 0.3.0, whose nodes ignore it. */
+  readonly joinsResults?: true;
   /** Same as in `Attempt`. */
   readonly mayBeSlow?: true;
   /** Same as in `Submission`. Release 0.3.0 sends only `mayBeSlow`, which implies it. */
@@ -97,6 +106,12 @@ export type Reply =
       /** The number of calls that have run, if the others can be sent again in a new batch. */
       readonly ran?: number;
       readonly index?: number;
+    }
+  /** The results of the calls that have run. The others can be sent again in a new batch. */
+  | {
+      readonly kind: "joined-results";
+      readonly results: SentResults;
+      readonly takesManyCalls: boolean;
     }
   | EventsReply
   | { readonly kind: "changes"; readonly events: readonly ActionEvent[]; readonly upTo: Cursor }

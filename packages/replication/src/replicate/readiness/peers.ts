@@ -123,6 +123,12 @@ export class Peers {
     return this.#others.some((node) => !this.#storesKeys.has(node));
   }
 
+  /** Whether the leader is known to run a release after 0.3.0. */
+  get isLeaderUpgraded(): boolean {
+    const { leader, nodeId } = this.#parts.log.status();
+    return leader === nodeId || this.#storesKeys.get(leader!) === true;
+  }
+
   get silent(): string[] {
     return this.#others.filter((node) => !this.#peers.has(node));
   }

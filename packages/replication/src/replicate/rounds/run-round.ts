@@ -6,7 +6,7 @@ import type { Verdict } from "../actions/run-call.ts";
 import type { Program } from "../definition/definition.ts";
 import { codeDigest } from "../entries/code-digest.ts";
 import type { RanBatch, Round } from "../entries/entry.ts";
-import { ResultEncoder } from "../entries/sent-results.ts";
+import { MAX_RESULT_BYTES, ResultEncoder } from "../entries/sent-results.ts";
 import { CLIENT_PREFIX } from "../protocol/client-protocol.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { ScheduledCall } from "../timers/timers.ts";
@@ -20,6 +20,10 @@ export const ROUND: { readonly bytes: number; readonly durationMs: number } = {
 
 /** Another node runs a batch itself if its results would add more than this to the log. */
 const MAX_NODE_RESULT_BYTES = 512 * 1024;
+/** A client's batch ends after the call that takes its results past this, so one this large always fits. */
+const FULL_RESULT_BYTES = MAX_RESULT_BYTES / 2;
+/** A round without a watch reads the clock once in this many calls of a batch. */
+const CALLS_PER_CHECK = 128;
 
 export type RoundResult =
   /** `count`: how many of the submissions the round covers, including duplicates. */
@@ -68,7 +72,7 @@ export function runRound(
         const ran = runSubmission(scope, submission, {
           isUnpredictable,
           judge: watch?.judge.bind(watch, submission),
-          endsEarly: watch && isOver,
+          endsEarly: (calls) => (watch !== undefined || calls % CALLS_PER_CHECK === 0) && isOver(),
         });
         if (!ran) return { declined: count };
         sequences.set(caller, sequence);
@@ -109,7 +113,8 @@ function runSubmission(
   const [ran, results] = runBatch(scope, submission.take(), {
     ...rules,
     keepResult: encoder.encode,
-    endsEarly: () => isDeclined() || (rules.endsEarly?.() ?? false),
+    endsEarly: (calls) =>
+      isDeclined() || encoder.bytes > FULL_RESULT_BYTES || rules.endsEarly!(calls),
   });
   if (isDeclined()) return undefined;
   return { ...ran, calls, results: encoder.finish(results) };

@@ -1,5 +1,5 @@
 import { LruMap } from "@quorate/runtime/internal";
-import { type SentResults, splitResults } from "../entries/sent-results.ts";
+import type { SentResults } from "../entries/sent-results.ts";
 
 /** Beyond either limit, the results of the least recently active client are dropped. */
 const MAX_STORED_CLIENTS = 10_000;
@@ -13,9 +13,9 @@ export class ClientResults {
   readonly #byCaller = new LruMap<string, { sequence: number; results: SentResults }>();
   #bytes = 0;
 
-  get(caller: string, sequence: number): readonly Uint8Array[] | undefined {
+  get(caller: string, sequence: number): SentResults | undefined {
     const stored = this.#byCaller.get(caller);
-    return stored?.sequence === sequence ? splitResults(stored.results) : undefined;
+    return stored?.sequence === sequence ? stored.results : undefined;
   }
 
   set(caller: string, sequence: number, { joined, ends }: SentResults): void {

@@ -6,8 +6,13 @@ import type { ReplicatedLog } from "../../replicated-log.ts";
 import { ReplicationError, type ReplicationErrorCode } from "../../replication-error.ts";
 import type { BatchRouter } from "../calls/batch-router.ts";
 import type { Program } from "../definition/definition.ts";
-import { hasKey, SMALL_ENTRY_BYTES } from "../entries/entry.ts";
-import { encodeDetailed, encodeResult, MAX_RESULT_BYTES } from "../entries/sent-results.ts";
+import { encodeBatch, hasKey, SMALL_ENTRY_BYTES } from "../entries/entry.ts";
+import {
+  encodeDetailed,
+  encodeResult,
+  MAX_RESULT_BYTES,
+  splitResults,
+} from "../entries/sent-results.ts";
 import { type ActionHistory, isChosen } from "../history/action-history.ts";
 import {
   ATTEMPT_MS,
@@ -148,7 +153,8 @@ export class ClientServer {
       return { kind: "rejected", problem: { code: "too-large", message } };
     }
     const request = decodeValue(bytes) as Request;
-    if (request.kind === "calls" && isWellFormed(request)) return this.#serveCalls(request, signal);
+    if ((request.kind === "calls" || request.kind === "many-calls") && isWellFormed(request))
+      return this.#serveCalls(request, bytes, signal);
     // Queries share their read barriers and their turns.
     if (request.kind === "query" || request.kind === "indexed-query")
       return (
@@ -168,25 +174,27 @@ export class ClientServer {
     return retry(code === "stopped" ? "unavailable" : code, message);
   }
 
-  async #serveCalls(request: CallsRequest, signal: AbortSignal): Promise<Reply> {
+  async #serveCalls(request: CallsRequest, bytes: Uint8Array, signal: AbortSignal): Promise<Reply> {
     const reply =
       this.#earlierOutcome(request) ??
       this.#obstacle() ??
       this.#missingActions(request) ??
       this.#keyObstacle(request);
     if (reply) return reply;
+    if (request.kind === "many-calls" && !this.#parts.peers.isLeaderUpgraded)
+      return retry("unavailable", "its leader may run release 0.3.0, which needs smaller batches");
     this.#batchesInFlight++;
     try {
       if (SERVED.hasSubscribers)
-        return await this.#traced.trace(request, () => this.#propose(request, signal));
-      return await this.#propose(request, signal);
+        return await this.#traced.trace(request, () => this.#propose(request, bytes, signal));
+      return await this.#propose(request, bytes, signal);
     } finally {
       this.#batchesInFlight--;
       this.#parts.readiness.notify();
     }
   }
 
-  async #propose(request: CallsRequest, signal: AbortSignal): Promise<Reply> {
+  async #propose(request: CallsRequest, bytes: Uint8Array, signal: AbortSignal): Promise<Reply> {
     const { program, log, peers, readiness, router, clock, maxCommandBytes } = this.#parts;
     const { caller, sequence, calls } = request;
     const deadlineMs = clock.now() + ATTEMPT_MS;
@@ -195,10 +203,9 @@ export class ClientServer {
     const { version } = program;
     const { timeMs } = peers;
     const mayBeSlow = request.mayBeSlow === true;
-    const submission = new Submission(
-      { kind: "batch", caller, sequence, version, timeMs, calls },
-      { isRepeat: mayBeSlow || request.isRepeat === true },
-    );
+    const batch = { kind: "batch", caller, sequence, version, timeMs, calls } as const;
+    const isRepeat = mayBeSlow || request.isRepeat === true;
+    const submission = new Submission(batch, { bytes: encodeBatch(batch, bytes), isRepeat });
     const { length } = submission.bytes;
     if (length > maxCommandBytes) {
       const message = `the call takes ${length} bytes, which exceeds log.maxCommandBytes`;
@@ -215,7 +222,7 @@ export class ClientServer {
     // The client then repeats the same batch, and marks it as slow.
     const mayBeApplied = outcome !== "refused" || submission.wasSlow;
     const reply = this.#earlierOutcome(request);
-    if (reply?.kind === "results") this.#calls += reply.results.length;
+    this.#calls += this.#parts.results.get(caller, sequence)?.ends.length ?? 0;
     return (
       reply ?? {
         ...retry(
@@ -229,12 +236,14 @@ export class ClientServer {
   }
 
   /** Returns the reply to a batch that this replica has applied. */
-  #earlierOutcome({ caller, sequence, calls }: CallsRequest): Reply | undefined {
-    const { log, results: stored } = this.#parts;
+  #earlierOutcome({ caller, sequence, joinsResults }: CallsRequest): Reply | undefined {
+    const { log, peers, results: stored } = this.#parts;
     if (log.machine.lastSequenceOf(caller) < sequence) return undefined;
     const results = stored.get(caller, sequence);
-    if (results?.length === calls.length) return { kind: "results", results };
-    if (results) return { kind: "results", results, ran: results.length };
+    if (results && joinsResults)
+      return { kind: "joined-results", results, takesManyCalls: peers.isLeaderUpgraded };
+    if (results)
+      return { kind: "results", results: splitResults(results), ran: results.ends.length };
     return retry(
       "outcome-unknown",
       "it has applied the action, but does not have its result",

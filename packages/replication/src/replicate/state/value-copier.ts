@@ -1,7 +1,9 @@
 import { ReplicationError } from "../../replication-error.ts";
+import { Numbering } from "./numbering.ts";
 import {
   copyLeaf,
   emptyObjectLike,
+  hasOwn,
   isObject,
   isScalar,
   kindOf,
@@ -59,7 +61,9 @@ export class ValueCopier {
   /** Estimated serialized size of everything copied so far. */
   bytes = 0;
   readonly #rules: CopyRules;
-  #copies: Map<object, object> | undefined;
+  #originals: Numbering | undefined;
+  /** By the number of their originals. */
+  readonly #copies: object[] = [];
   readonly #unfilled: Unfilled[] = [];
   #holes = 0;
   #copiedBytes = 0;
@@ -86,8 +90,11 @@ export class ValueCopier {
     if (isScalar(value)) return this.#count(value);
     if (!isObject(value)) return this.#reject(value, parent, key);
     const identity = this.#rules.identify?.(value) ?? value;
-    const known = this.#rules.keep?.(value) ?? this.#copies?.get(identity);
-    if (known) return known;
+    const kept = this.#rules.keep?.(value);
+    if (kept) return kept;
+    const originals = (this.#originals ??= new Numbering());
+    const known = originals.numberOf(identity);
+    if (known !== undefined) return this.#copies[known];
     const source = this.#rules.contentsOf?.(value) ?? value;
     const kind = kindOf(source);
     if (!kind) return this.#reject(value, parent, key);
@@ -101,7 +108,8 @@ export class ValueCopier {
       copy = emptyLike(source, kind);
       this.#unfilled.push({ source, copy, kind, parent, key });
     }
-    (this.#copies ??= new Map()).set(identity, copy);
+    originals.add(identity);
+    this.#copies.push(copy);
     return copy;
   }
 
@@ -127,7 +135,8 @@ export class ValueCopier {
         (copy as Set<unknown>).add(this.#key(key, container));
       }
     } else {
-      for (const key of Object.keys(source)) {
+      for (const key in source) {
+        if (!hasOwn.call(source, key)) continue;
         this.#count(key);
         if (!this.#rules.lenient && Object.getOwnPropertyDescriptor(source, key)?.get) {
           const problem = "is a getter, which cannot be replicated; compute the value in a query";

@@ -38,6 +38,12 @@ export function kindOf(value: object): ValueKind | undefined {
   }
 }
 
+/** V8 removes this check from a `for…in` loop, which then takes a third of the time of `Object.keys`. */
+export const hasOwn: (this: object, key: string) => boolean = Reflect.get(
+  Object.prototype,
+  "hasOwnProperty",
+);
+
 export function isObject(value: unknown): value is object {
   return typeof value === "object" && value !== null;
 }

@@ -3,11 +3,12 @@ import { ReplicationError } from "../../replication-error.ts";
 import { type Range, RangeFinder, STRIDE } from "./array-ranges.ts";
 import type { Draft, Writes } from "./draft.ts";
 import { requireWithinLimit } from "./engine-limits.ts";
+import { Numbering } from "./numbering.ts";
 import { keyCountOf } from "./object-facts.ts";
 import { NEEDS_UTF16, TAG, writeObjectStart, writeScalar } from "./state-codec.ts";
 import { SizeChange } from "./state-size.ts";
 import { ValueCopier } from "./value-copier.ts";
-import { isObject, isScalar, kindOf, type ValueKind } from "./value-kind.ts";
+import { hasOwn, isObject, isScalar, kindOf, type ValueKind } from "./value-kind.ts";
 import { MAX_COUNT, OP, WRITE_TAG, writeCount } from "./write-format.ts";
 
 /** Where the writes of a batch go. */
@@ -39,7 +40,7 @@ export class WriteEncoder implements Writes {
   #ranges: RangeFinder | undefined;
   #copier: ValueCopier | undefined;
   #named = 1;
-  #created: Map<object, number> | undefined;
+  #created: Numbering | undefined;
   /** New objects whose contents must follow, each with the value that it takes the place of. */
   readonly #unfilled: [object: object, replaced: unknown][] = [];
 
@@ -156,13 +157,20 @@ export class WriteEncoder implements Writes {
 
   #value(value: unknown, replaced?: unknown): void {
     const writer = this.#writer;
-    this.#requireRoom(typeof value === "string" ? value.length : 0);
+    if (typeof value === "string") return this.#text(value);
+    this.#requireRoom(0);
     if (isObject(value)) this.#object(value, replaced);
     else if (typeof value === "number" && Object.is(value & MAX_COUNT, value))
       writeCount(writer.byte(WRITE_TAG.count), value);
-    else if (typeof value === "string" && isShort(value))
-      writer.byte(WRITE_TAG.shortText).name(value);
     else writeScalar(writer, value);
+  }
+
+  #text(text: string): void {
+    const writer = this.#writer;
+    this.#requireRoom(text.length);
+    if (writer.taggedAscii(WRITE_TAG.shortText, 1, text)) return;
+    if (isShort(text)) writer.byte(WRITE_TAG.shortText).name(text);
+    else writeScalar(writer, text);
   }
 
   #object(object: object, replaced: unknown): void {
@@ -173,14 +181,12 @@ export class WriteEncoder implements Writes {
       writer.byte(WRITE_TAG.existing);
       return this.#name(draft);
     }
-    const created = (this.#created ??= new Map<object, number>());
-    const number = created.get(object);
+    const number = (this.#created ??= new Numbering()).add(object);
     if (number !== undefined) {
       this.change.share(object);
       return writeCount(writer.byte(TAG.reference), number);
     }
     this.change.growth.addObject(object);
-    created.set(object, created.size);
     if (ArrayBuffer.isView(object)) this.#requireRoom(object.byteLength);
     if (writeObjectStart(writer, object)) this.#unfilled.push([object, replaced]);
   }
@@ -196,11 +202,12 @@ export class WriteEncoder implements Writes {
 
   #fillObject(object: Fields, replaced: unknown): void {
     const before = isObject(replaced) && kindOf(replaced) === "object" ? replaced : undefined;
-    const keys = Object.keys(object);
-    writeCount(this.#writer, keys.length);
-    for (const key of keys) {
-      this.#value(key);
-      this.#value(object[key], (before as Fields | undefined)?.[key]);
+    writeCount(this.#writer, Object.keys(object).length);
+    for (const key in object) {
+      if (!hasOwn.call(object, key)) continue;
+      const value = object[key];
+      this.#text(key);
+      this.#value(value, isObject(value) && (before as Fields | undefined)?.[key]);
     }
   }
 
