@@ -41,7 +41,10 @@ function describe(value, seen = []) {
   if (seen.includes(value)) return seen.indexOf(value);
   seen.push(value);
   const entries = value.entries instanceof Function ? [...value.entries()] : Object.entries(value);
-  return [Object.getPrototypeOf(value), entries.map(([key, item]) => [key, describe(item, seen)])];
+  return [
+    Object.prototype.toString.call(value),
+    entries.map(([key, item]) => [key, describe(item, seen)]),
+  ];
 }
 
 test("a copy, a message and a write preserve values, key order and shared references", async () => {
