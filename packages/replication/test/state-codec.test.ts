@@ -40,7 +40,8 @@ function describe(value, seen = []) {
   if (typeof value !== "object" || value === null) return [typeof value, value];
   if (seen.includes(value)) return seen.indexOf(value);
   seen.push(value);
-  const entries = value.entries instanceof Function ? [...value.entries()] : Object.entries(value);
+  const entries =
+    typeof value.entries === "function" ? [...value.entries()] : Object.entries(value);
   return [
     Object.prototype.toString.call(value),
     entries.map(([key, item]) => [key, describe(item, seen)]),

@@ -72,7 +72,8 @@ export function runRound(
         const ran = runSubmission(scope, submission, {
           isUnpredictable,
           judge: watch?.judge.bind(watch, submission),
-          endsEarly: (calls) => (watch !== undefined || calls % CALLS_PER_CHECK === 0) && isOver(),
+          endsEarly: (ranCalls) =>
+            (watch !== undefined || ranCalls % CALLS_PER_CHECK === 0) && isOver(),
         });
         if (!ran) return { declined: count };
         sequences.set(caller, sequence);
@@ -113,8 +114,8 @@ function runSubmission(
   const [ran, results] = runBatch(scope, submission.take(), {
     ...rules,
     keepResult: encoder.encode,
-    endsEarly: (calls) =>
-      isDeclined() || encoder.bytes > FULL_RESULT_BYTES || rules.endsEarly!(calls),
+    endsEarly: (ranCalls) =>
+      isDeclined() || encoder.bytes > FULL_RESULT_BYTES || rules.endsEarly!(ranCalls),
   });
   if (isDeclined()) return undefined;
   return { ...ran, calls, results: encoder.finish(results) };
