@@ -1,5 +1,7 @@
 import type { ReplicatedLog } from "@quorate/replication";
+import { isBatch } from "../src/codec/batch.ts";
 import type { KvStateMachine } from "../src/index.ts";
+import type { LogCoverage } from "./kv-coverage.ts";
 
 /** The commands proposed so far, on any node. */
 export class Proposed {
@@ -15,20 +17,22 @@ export class Proposed {
 }
 
 /**
- * Wraps a log to count retried writes and expired sessions, and to call `beforeQuery` before each
+ * Wraps a log to count batches, retries and expired sessions, and to call `beforeQuery` before each
  * read runs.
  */
 export function counted(
   log: ReplicatedLog<KvStateMachine>,
   proposed: Proposed,
-  cover: (name: "retried writes" | "sessions expired") => void,
+  cover: (name: LogCoverage) => void,
   beforeQuery: () => void,
 ): ReplicatedLog<KvStateMachine> {
   return {
     machine: log.machine,
     propose: async (command, options) => {
       const session = options?.session;
-      if (session && proposed.again(session.sessionId, session.sequence)) cover("retried writes");
+      const isRetry = session && proposed.again(session.sessionId, session.sequence);
+      if (isRetry) cover("retried writes");
+      if (isBatch(command)) cover(isRetry ? "retried batches" : "batches");
       const outcome = await log.propose(command, options);
       if (outcome.kind === "rejected" && outcome.reason === "session-expired") {
         cover("sessions expired");

@@ -7,6 +7,8 @@ export const KV_COVERAGE = [
   "snapshots received",
   "snapshots corrupted before their restore",
   "retried writes",
+  "batches",
+  "retried batches",
   "unknown outcomes",
   "sessions expired",
   "linearizable reads",
@@ -39,5 +41,8 @@ export const KV_COVERAGE = [
 
 /** The coverage that the state machines report. */
 export type StoreCoverage = "revisions watched" | "watches compacted";
+
+/** The coverage that the logs report. */
+export type LogCoverage = "retried writes" | "batches" | "retried batches" | "sessions expired";
 
 export type KvCoverage = (typeof KV_COVERAGE)[number];

@@ -6,7 +6,7 @@ import type { ConsensusNode } from "@quorate/replication/driver";
 import type { NodeEnvironment } from "@quorate/simulation";
 import { serveKv } from "../src/index.ts";
 import { counted, type Proposed } from "./counted-log.ts";
-import type { StoreCoverage } from "./kv-coverage.ts";
+import type { LogCoverage, StoreCoverage } from "./kv-coverage.ts";
 import type { LeaseOracle } from "./lease-oracle.ts";
 import { type StoreDelays, type StoreOracle, WatchedStore } from "./store-oracle.ts";
 import type { WatchOracle } from "./watch-oracle.ts";
@@ -45,7 +45,7 @@ export async function bootKvNode(
     readonly watches: WatchOracle;
     readonly leases: LeaseOracle;
     readonly proposed: Proposed;
-    readonly cover: (name: "retried writes" | "sessions expired" | StoreCoverage) => void;
+    readonly cover: (name: LogCoverage | StoreCoverage) => void;
     readonly fail: (error: Error) => void;
   },
 ): Promise<KvNode> {

@@ -1,4 +1,4 @@
-import { type Clock, pick, type Random } from "@quorate/runtime";
+import { type Clock, pause, pick, type Random } from "@quorate/runtime";
 import type { History, KeyValueInput, KeyValueOutput } from "@quorate/simulation/checker";
 import type { KeyRing } from "@quorate/test-kit/key-ring";
 import { learn, type OperationResult, perform } from "@quorate/test-kit/kv-operations";
@@ -6,6 +6,11 @@ import * as kvPackage from "../src/index.ts";
 
 /** Each key under this prefix is written once, so it must have version 1 at the end. */
 export const ONCE_PREFIX = "once/";
+
+/** The share of a writer's steps that are concurrent operations, which its client batches. */
+const BURST_SHARE = 0.2;
+/** The start of each operation of a burst. The later ones usually find a write in flight. */
+const BURST_DELAYS_MS = [0, 0, 1, 1];
 
 /** State shared by all users. */
 export interface UserWorld {
@@ -27,7 +32,7 @@ export interface UserWorld {
 
 export type Inserted = Readonly<Record<OperationResult["kind"], Set<string>>>;
 
-/** A user on its own machine that runs operations sequentially and records them in the history. */
+/** A user on its own machine that runs operations and records them in the history. */
 export class KvUser {
   readonly #name: string;
   readonly #kv: kvPackage.KvClient;
@@ -76,7 +81,8 @@ export class KvUser {
   /** Runs operations until `stop` is called, and finishes the one in flight. */
   async run(): Promise<void> {
     while (!this.#stopped) {
-      await this.#perform(this.#generate());
+      if (this.#readShare < 1 && this.#random.next() < BURST_SHARE) await this.#burst();
+      else await this.#perform(this.#generate());
       const thinkMs = 2 * this.#thinkMs * this.#random.next();
       await new Promise<void>((resolve) => this.#clock.setTimer(thinkMs, resolve));
     }
@@ -86,9 +92,18 @@ export class KvUser {
     this.#stopped = true;
   }
 
-  async #perform(input: KeyValueInput): Promise<void> {
+  async #burst(): Promise<void> {
+    const operations = BURST_DELAYS_MS.map(async (delayMs, at) => {
+      if (delayMs > 0) await pause(this.#clock, delayMs, []);
+      await this.#perform(at % 2 === 0 ? this.#once() : this.#generate(), `/${at}`);
+    });
+    await Promise.all(operations);
+  }
+
+  /** @param lane Distinguishes the concurrent operations of this user in the history. */
+  async #perform(input: KeyValueInput, lane = ""): Promise<void> {
     const { history, inserted, keys } = this.#world;
-    const handle = history.invoke(`${this.#name}#${this.#incarnation}`, input);
+    const handle = history.invoke(`${this.#name}#${this.#incarnation}${lane}`, input);
     const term = this.#world.term();
     const result = await perform(kvPackage, this.#kv, input);
     if (result.kind === "done") {

@@ -12,6 +12,7 @@ import { batchTraces } from "@quorate/transport/internal";
 import type { Transport } from "@quorate/transport";
 import { ReplyBatch, errorReply } from "./reply-batch.ts";
 import { serveExports } from "./backup/serve-exports.ts";
+import { isBatch } from "./codec/batch.ts";
 import { isIdentityEntry } from "./codec/wire-numbers.ts";
 import { isFromNewerClient } from "./command-versions.ts";
 import { holdsOf, WriteGate } from "./cut/write-gate.ts";
@@ -24,7 +25,7 @@ import { encodeReplies } from "./protocol/reply-codec.ts";
 import { type Reply, MAX_REPLY_BYTES, type Request } from "./protocol/protocol.ts";
 import { decodeRequests } from "./protocol/request-codec.ts";
 import { identityOf } from "./protocol/store-identity.ts";
-import { protocolOf, STORE_NAME } from "./protocol/store-protocol.ts";
+import { batchesOf, protocolOf, STORE_NAME } from "./protocol/store-protocol.ts";
 import { ReadBatcher } from "./read-batcher.ts";
 import { SettingsRecorder } from "./settings-recorder.ts";
 import { WatchHub } from "./watch/watch-hub.ts";
@@ -164,6 +165,9 @@ export function serveKv(
     cleanups.push(transport.onRequest(protocol, (_from, bytes) => handleMessage(served, bytes)));
     cleanups.push(transport.onStream(protocol, (_from, stream) => watchServer.serve(stream)));
     cleanups.push(transport.onRequest(holdsOf(protocol), (_from, bytes) => gate.handle(bytes)));
+    const permit = async (): Promise<Uint8Array> =>
+      Uint8Array.of(Number(await settings.permitsBatches()));
+    cleanups.push(transport.onRequest(batchesOf(protocol), permit));
     cleanups.push(serveExports(log, transport, protocol, clock));
   } catch (error) {
     close();
@@ -253,13 +257,16 @@ function handleRequest(
   const { timeoutMs } = request;
   switch (request.kind) {
     case "propose": {
-      const { sessionId, sequence, answeredBelow, command } = request;
+      const { sessionId, sequence, answeredBelow } = request;
+      const hasSeveral = isBatch(request.command);
+      const command = hasSeveral ? log.machine.fitToEngine(request.command) : request.command;
       const session = { sessionId, sequence, answeredBelow };
       const propose = (): Promise<Outcome> => log.propose(command, { session, timeoutMs });
       const write = (): Promise<Reply> =>
         (gate.opened?.then(propose) ?? propose()).then(proposalReply);
       if (isFromNewerClient(command)) return Promise.resolve(UNSUPPORTED);
-      if (log.machine.exceedsEngine(command)) return Promise.resolve(KEY_TOO_LARGE);
+      if (hasSeveral && !settings.acceptsBatch()) return Promise.resolve(UNSUPPORTED);
+      if (!hasSeveral && log.machine.exceedsEngine(command)) return Promise.resolve(KEY_TOO_LARGE);
       if (isIdentityEntry(command))
         return refuseStoreId(served).then((refusal) => refusal ?? write());
       if (!settings.isDue) return write();

@@ -1,4 +1,5 @@
-import { type ReplicatedLog, ReplicationError } from "@quorate/replication";
+import { type ReplicatedLog, ReplicationError, type ReplicationStatus } from "@quorate/replication";
+import type { MemberStatus } from "@quorate/replication/driver";
 import { eraOf, VersionGate } from "@quorate/replication/internal";
 import type { Clock, Timer } from "@quorate/runtime";
 import { unsupportedRelease } from "@quorate/runtime/internal";
@@ -6,6 +7,7 @@ import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { Transport } from "@quorate/transport";
 import { encodeCommand } from "./codec/encode-operation.ts";
 import {
+  BATCH_VERSION,
   COMMAND_VERSIONS,
   encodeSettingsEntry,
   IDENTITY_VERSION,
@@ -49,7 +51,7 @@ export class SettingsRecorder {
       record: {
         agreed: () => {
           if (machine.settings.enforcesLocks)
-            return this.#isRecovered() ? LOCKS_VERSION : IDENTITY_VERSION;
+            return this.#isRecovered() ? LOCKS_VERSION : COMMAND_VERSIONS.known;
           return machine.hasRecordedSettings ? SETTINGS_VERSION : 0;
         },
         isNew: () => machine.isUnused,
@@ -91,6 +93,27 @@ export class SettingsRecorder {
   async acceptsStoreId(): Promise<boolean> {
     await this.#versions.refresh();
     return this.#versions.membersBelow(IDENTITY_VERSION).length === 0;
+  }
+
+  /** Whether this node leads, and every member has just reported that it can apply a batch. */
+  async permitsBatches(): Promise<boolean> {
+    // Only a leader that has applied its log is certain to know every member.
+    if (this.#log.status().role !== "leader") return false;
+    await this.#log.read(() => {});
+    await this.#versions.refresh();
+    const status: ReplicationStatus & Partial<MemberStatus> = this.#log.status();
+    const { role, nodeId, voters, learners = [], followers = {} } = status;
+    const reported = [nodeId, ...this.#versions.membersBelow(Infinity)];
+    const members = [...voters, ...learners, ...Object.keys(followers)];
+    const isComplete = role === "leader" && members.every((member) => reported.includes(member));
+    return isComplete && this.acceptsBatch();
+  }
+
+  /** Whether no member is known to be too old for a batch. One that was is asked again. */
+  acceptsBatch(): boolean {
+    if (this.#versions.membersBelow(BATCH_VERSION).length === 0) return true;
+    void this.#versions.refresh();
+    return false;
   }
 
   /** Records the settings without waiting for silent members. Concurrent calls share one attempt. */

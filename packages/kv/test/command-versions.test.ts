@@ -130,16 +130,38 @@ describe("a cluster with a node of 0.3.0", () => {
     expect(await settled(kv.adoptStoreId("restored"))).toMatchObject({ kind: "committed" });
     expect(kv.storeId).toBe("restored");
   });
+
+  it("gets no batch until every node reports that it can apply one", async () => {
+    const { kv, clock, serve, settled } = await cluster(4);
+    const entriesOfTwoWrites = async (): Promise<number> => {
+      const write = () => settled(Promise.all([kv.put("x", ""), kv.put("y", "")]));
+      await write();
+      await clock.advance(1_000);
+      const outcomes = await write();
+      await clock.advance(1_000);
+      expect(outcomes).toMatchObject([{ kind: "committed" }, { kind: "committed" }]);
+      return new Set(outcomes.map(({ index }) => index)).size;
+    };
+    serve("b", 6);
+    expect(await entriesOfTwoWrites()).toBe(2);
+    serve("c", 0);
+    expect(await entriesOfTwoWrites()).toBe(2);
+    serve("c", 6);
+    expect(await entriesOfTwoWrites()).toBe(1);
+    // A member that has become silent since does not end them.
+    serve("c", 0);
+    expect(await entriesOfTwoWrites()).toBe(1);
+  });
 });
 
 describe("a command of a newer version", () => {
-  const newerEntry = Buffer.from("\xFFQKV\x06\x06rename...", "latin1");
+  const newerEntry = Buffer.from("\xFFQKV\x07\x06rename...", "latin1");
 
   it("stops a node that finds it in the log, before any entry of its batch is applied", () => {
     const machine = new KvStateMachine();
     const entries = [encodeCommand(put("a")), newerEntry];
     expect(() => machine.apply(entries.map((command, at) => ({ index: at + 1, command })))).toThrow(
-      /the command "rename" needs command version 6.*upgrade this node/,
+      /the command "rename" needs command version 7.*upgrade this node/,
     );
     expect(machine.size).toBe(0);
   });

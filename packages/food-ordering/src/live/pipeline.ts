@@ -243,17 +243,11 @@ export interface LiveSources {
  * lost, it recounts all orders.
  */
 export function orderPipeline({ stores, counts, checkpoints, events }: LiveSources): Pipeline {
-  const shards = Object.fromEntries(stores);
+  const shards = { stores: Object.fromEntries(stores), allowOverwrites: true, bulk: true };
   return livePipeline({
     orders:
-      events?.source(toPlacedOrder) ??
-      kvSource({ stores: shards, prefix: ORDERS, allowOverwrites: true, decode: placedOrder }),
-    couriers: kvSource({
-      stores: shards,
-      prefix: DELIVERIES,
-      allowOverwrites: true,
-      decode: sentCourier,
-    }),
+      events?.source(toPlacedOrder) ?? kvSource({ ...shards, prefix: ORDERS, decode: placedOrder }),
+    couriers: kvSource({ ...shards, prefix: DELIVERIES, decode: sentCourier }),
     rows: TABLES.sink(counts, checkpoints),
   });
 }

@@ -28,9 +28,10 @@ import type {
 } from "../operation-result.ts";
 import { type KeyRange, withPrefix } from "../prefix.ts";
 import type { TimeToLive } from "../protocol/protocol.ts";
-import { protocolOf } from "../protocol/store-protocol.ts";
+import { batchesOf, protocolOf } from "../protocol/store-protocol.ts";
 import { remove } from "../transaction-parts.ts";
 import { Attempts } from "./attempts.ts";
+import { BatchPermit } from "./batch-permit.ts";
 import type { CacheOptions, KvCache } from "./cache/kv-cache.ts";
 import { WatchedCache } from "./cache/watched-cache.ts";
 import {
@@ -68,6 +69,7 @@ import type {
 } from "./kv-client.ts";
 import type { KvLease } from "./lease/client-lease.ts";
 import { ClientLeases, type GrantLeaseOptions, type LeaseCalls } from "./lease/client-leases.ts";
+import { PendingWrite, type ResultOf } from "./pending-write.ts";
 import { type ResultPicker, ReadCall, unwrapRead } from "./read-call.ts";
 import { ReadTask } from "./read-task.ts";
 import { StoreTracker } from "./store-tracker.ts";
@@ -75,8 +77,8 @@ import { UniqueIds } from "./unique-ids.ts";
 import { ClientWatches } from "./watch/client-watches.ts";
 import type { ExtendedKvWatch, WatchOptions } from "./watch/kv-watch.ts";
 import { WatchLink } from "./watch/watch-link.ts";
+import { WriteBatcher } from "./write-batcher.ts";
 import type { WriteOutcome } from "./write-outcome.ts";
-import { type ResultOf, WriteCall, type WriteDependencies } from "./write-call.ts";
 import { rejected } from "./write-task.ts";
 
 /**
@@ -129,7 +131,7 @@ class RetryingKvClient implements ExtendedKvClient {
   readonly #store = new StoreTracker();
   readonly #limits: CallLimits;
   readonly #attempts: Attempts;
-  readonly #writing: WriteDependencies;
+  readonly #writes: WriteBatcher;
   readonly #leases: ClientLeases;
   readonly #exports: ClientExports;
   readonly #link: WatchLink;
@@ -149,7 +151,11 @@ class RetryingKvClient implements ExtendedKvClient {
     this.#limits = limits;
     const ids = new UniqueIds(dependencies);
     const sessions = new ClientSessions(this.#attempts, ids, () => limits.deadline({}));
-    this.#writing = { attempts: this.#attempts, sessions, limits };
+    const batches = batchesOf(protocolOf(options.store));
+    const permit = new BatchPermit(this.#clock, async (timeoutMs) =>
+      this.#transport.request(this.#attempts.target, batches, new Uint8Array(), { timeoutMs }),
+    );
+    this.#writes = new WriteBatcher({ attempts: this.#attempts, sessions }, permit, this.#clock);
     this.#leases = new ClientLeases(this.#leaseCalls(), ids);
     this.#exports = new ClientExports(options, dependencies, stopping);
     const revision = (): Promise<number> => this.#currentRevision();
@@ -157,6 +163,7 @@ class RetryingKvClient implements ExtendedKvClient {
     this.#watches = new ClientWatches(this.#link, revision, options);
     this.#store.onReplaced(() => {
       sessions.expire();
+      permit.revoke();
       this.#link.storeReplaced();
       this.#leases.storeReplaced();
     });
@@ -345,6 +352,7 @@ class RetryingKvClient implements ExtendedKvClient {
   }
 
   async stop(): Promise<void> {
+    this.#writes.flush();
     this.#stopping.abort();
     this.#limits.flush();
     await Promise.all([this.#leases.stop(), this.#link.idle]);
@@ -433,17 +441,11 @@ class RetryingKvClient implements ExtendedKvClient {
       const deadline = this.#limits.deadline(options);
       const command = encodeOrReject(operation);
       if (!(command instanceof Uint8Array)) return resolve(command);
-      const { kind } = operation;
-      const call = new WriteCall<K>(
-        this.#writing,
-        { kind, command, traceHeaders },
-        deadline,
-        resolve,
-        reject,
-      );
-      if (this.#limits.enter()) return call.start();
+      const call = { kind: operation.kind, command, deadline, traceHeaders };
+      const write = new PendingWrite<K>(call, this.#limits, resolve, reject);
+      if (this.#limits.enter()) return this.#writes.start(write);
       this.#limits.queue(command.length, deadline, {
-        start: () => call.start(),
+        start: () => this.#writes.start(write),
         refuse: () => resolve(rejected("overloaded")),
       });
     });

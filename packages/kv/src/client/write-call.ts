@@ -1,67 +1,48 @@
 import type { TraceHeaders } from "@quorate/runtime/tracing";
-import type { CommandResult } from "../operation-result.ts";
-import { type Attempts, type CallDeadline, Abandoned } from "./attempts.ts";
+import { type Attempts, type Deadline, Abandoned } from "./attempts.ts";
 import type { Caller } from "./call.ts";
-import type { CallLimits } from "./call-limits.ts";
 import type { ClientSession, ClientSessions } from "./client-sessions.ts";
-import { expected } from "./expected.ts";
 import type { WriteOutcome } from "./write-outcome.ts";
-import { notAccepted, WriteTask, type Written } from "./write-task.ts";
+import { notAccepted, type WriteResult, WriteTask, type Written } from "./write-task.ts";
 
-/** The result type of a command kind. */
-export type ResultOf<K> = Extract<CommandResult, { readonly kind: K }>;
+/** A command for the log, and the receiver of its outcome. */
+export interface Write {
+  readonly command: Uint8Array;
+  readonly deadline: Deadline;
+  readonly traceHeaders?: TraceHeaders | undefined;
+  settle(outcome: WriteOutcome<WriteResult>): void;
+  /** Called instead of `settle`, with an unexpected error. */
+  fail(error: unknown): void;
+}
 
 /** The parts of the client that a write uses. */
 export interface WriteDependencies {
   readonly attempts: Attempts;
   readonly sessions: ClientSessions;
-  readonly limits: CallLimits;
 }
 
 /**
  * A write in flight. If its session had expired before it was applied, it restarts in a new one.
  */
-export class WriteCall<K extends CommandResult["kind"]> implements Caller<Written> {
+export class WriteCall implements Caller<Written> {
   readonly #client: WriteDependencies;
-  readonly #kind: K;
-  readonly #command: Uint8Array;
-  readonly #traceHeaders: TraceHeaders | undefined;
-  readonly #deadline: CallDeadline;
-  readonly #resolve: (outcome: WriteOutcome<ResultOf<K>>) => void;
-  readonly #reject: (error: unknown) => void;
+  readonly #write: Write;
   #session: ClientSession | undefined;
   #task: WriteTask | undefined;
 
-  constructor(
-    client: WriteDependencies,
-    {
-      kind,
-      command,
-      traceHeaders,
-    }: {
-      readonly kind: K;
-      readonly command: Uint8Array;
-      readonly traceHeaders: TraceHeaders | undefined;
-    },
-    deadline: CallDeadline,
-    resolve: (outcome: WriteOutcome<ResultOf<K>>) => void,
-    reject: (error: unknown) => void,
-  ) {
+  constructor(client: WriteDependencies, write: Write) {
     this.#client = client;
-    this.#kind = kind;
-    this.#command = command;
-    this.#traceHeaders = traceHeaders;
-    this.#deadline = deadline;
-    this.#resolve = resolve;
-    this.#reject = reject;
+    this.#write = write;
   }
 
   start(): void {
     const { sessions } = this.#client;
     if (sessions.current) return this.#startIn(sessions.current);
-    sessions.open(this.#deadline).then(
+    sessions.open(this.#write.deadline).then(
       (session) =>
-        session instanceof Abandoned ? this.#settle(notAccepted(session)) : this.#startIn(session),
+        session instanceof Abandoned
+          ? this.#write.settle(notAccepted(session))
+          : this.#startIn(session),
       (error: unknown) => this.failed(error),
     );
   }
@@ -69,36 +50,24 @@ export class WriteCall<K extends CommandResult["kind"]> implements Caller<Writte
   ended(outcome: Written | Abandoned): void {
     const task = this.#task!;
     task.end();
-    if (outcome instanceof Abandoned) return this.#settle(task.abandoned(outcome));
-    if (outcome.kind === "committed") {
-      const { kind, index, result } = outcome;
-      return this.#settle({ kind, index, result: expected(result, this.#kind) });
-    }
+    if (outcome instanceof Abandoned) return this.#write.settle(task.abandoned(outcome));
+    if (outcome.kind === "committed") return this.#write.settle(outcome);
     const mayRestart = outcome.kind === "restart";
     if (mayRestart || outcome.reason === "session-expired") {
       this.#client.sessions.expire(this.#session);
     }
     if (mayRestart) this.start();
-    else this.#settle(outcome);
+    else this.#write.settle(outcome);
   }
 
   failed(error: unknown): void {
-    this.#client.limits.leave();
-    this.#reject(error);
+    this.#write.fail(error);
   }
 
   #startIn(session: ClientSession): void {
+    const { command, traceHeaders, deadline } = this.#write;
     this.#session = session;
-    this.#task = new WriteTask(this.#command, session, this.#traceHeaders);
-    this.#client.attempts.start(this.#task, this.#deadline, this);
-  }
-
-  #settle(outcome: WriteOutcome<ResultOf<K>>): void {
-    const { limits } = this.#client;
-    limits.counters.write.record(limits.elapsedMs(this.#deadline));
-    if (outcome.kind === "rejected") limits.counters.rejectedWrites++;
-    if (outcome.kind === "unknown") limits.counters.unknownWrites++;
-    limits.leave();
-    this.#resolve(outcome);
+    this.#task = new WriteTask(command, session, traceHeaders);
+    this.#client.attempts.start(this.#task, deadline, this);
   }
 }

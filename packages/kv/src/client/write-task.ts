@@ -1,6 +1,7 @@
 import type { TraceHeaders } from "@quorate/runtime/tracing";
 import { TransportError } from "@quorate/transport";
 import { wasNotSent } from "@quorate/transport/internal";
+import { decodeBatch, isBatch } from "../codec/batch.ts";
 import { decodeResult } from "../codec/decode-result.ts";
 import type { CommandResult, RefusedResult } from "../operation-result.ts";
 import type { Reply, Request } from "../protocol/protocol.ts";
@@ -11,8 +12,13 @@ import type { RejectedWrite, UnknownWrite, WriteOutcome } from "./write-outcome.
 /** The session expired and no attempt was accepted, so the write can restart in a new session. */
 const RESTART: { readonly kind: "restart" } = { kind: "restart" };
 
+/** The result of a command, or of each write that a batch has applied or refused. */
+export type WriteResult =
+  | Exclude<CommandResult, RefusedResult>
+  | { readonly kind: "batch"; readonly results: readonly CommandResult[] };
+
 /** The outcome of a write within one session. */
-export type Written = WriteOutcome<Exclude<CommandResult, RefusedResult>> | typeof RESTART;
+export type Written = WriteOutcome<WriteResult> | typeof RESTART;
 
 /** One write in one session. All its attempts have the same sequence number. */
 export class WriteTask implements Task<Written> {
@@ -81,9 +87,11 @@ export class WriteTask implements Task<Written> {
   }
 
   #committed(index: number, bytes: Uint8Array): Written | undefined {
-    let result: CommandResult;
+    let result: WriteResult | RefusedResult;
     try {
-      result = decodeResult(bytes);
+      result = isBatch(bytes)
+        ? { kind: "batch", results: decodeBatch(bytes).map((each) => decodeResult(each)) }
+        : decodeResult(bytes);
     } catch {
       this.#maybeAccepted = true; // The node may run a later version. Another node may be compatible.
       return undefined;

@@ -1,3 +1,4 @@
+import { FULL_RESULT_BYTES } from "../codec/batch.ts";
 import { ByteReader } from "../codec/byte-reader.ts";
 import { ByteWriter } from "../codec/byte-writer.ts";
 import { COMMAND_ERROR_CODES } from "../kv-error.ts";
@@ -24,8 +25,8 @@ export interface ReplyMessage {
   readonly replies: Reply[];
 }
 
-/** Fits the largest result plus the replies that precede it. */
-const MAX_MESSAGE_BYTES = MAX_RESULT_BYTES + MAX_REPLY_BYTES + 4_096;
+/** Fits the largest result plus the results of its batch and the replies that precede it. */
+const MAX_MESSAGE_BYTES = MAX_RESULT_BYTES + FULL_RESULT_BYTES + MAX_REPLY_BYTES + 4_096;
 
 const writer = new ByteWriter(MAX_MESSAGE_BYTES, "result-too-large");
 

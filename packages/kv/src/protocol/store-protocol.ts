@@ -29,3 +29,8 @@ export function exportsOf(protocol: string): string {
 export function exportsWithoutIdOf(protocol: string): string {
   return `${protocol}/export2`;
 }
+
+/** Returns the protocol on which a leader responds with one byte: 1 if clients may send batches. */
+export function batchesOf(protocol: string): string {
+  return `${protocol}/batches`;
+}

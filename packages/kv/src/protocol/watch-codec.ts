@@ -6,7 +6,7 @@ import { MAX_FRAME_BYTES } from "./frames.ts";
 import { readIdentity, writeIdentity } from "./store-identity.ts";
 import { CALL_KINDS, UPDATE_KINDS, type WatchCall, type WatchUpdate } from "./watch-protocol.ts";
 
-const FLAGS = { prevKv: 1, noPuts: 2, noDeletes: 4, wantsIdentity: 8 } as const;
+const FLAGS = { prevKv: 1, noPuts: 2, noDeletes: 4, wantsIdentity: 8, bulk: 16 } as const;
 
 const writer = new ByteWriter(MAX_FRAME_BYTES, "request-too-large");
 
@@ -18,11 +18,12 @@ export function encodeCall(call: WatchCall): Uint8Array {
     if (call.kind === "progress") return writer.varint(call.timeoutMs);
     writer.varint(call.watchId);
     if (call.kind === "cancel") return;
-    const { key, rangeEnd, startRevision, prevKv, noPuts, noDeletes } = call.request;
+    const { key, rangeEnd, startRevision, prevKv, noPuts, noDeletes, bulk } = call.request;
     writer.byte(
       (prevKv ? FLAGS.prevKv : 0) |
         (noPuts ? FLAGS.noPuts : 0) |
         (noDeletes ? FLAGS.noDeletes : 0) |
+        (bulk ? FLAGS.bulk : 0) |
         (call.wantsIdentity ? FLAGS.wantsIdentity : 0),
     );
     writer.varint(startRevision);
@@ -113,6 +114,7 @@ function readWatch(reader: ByteReader): WatchCall {
     prevKv: (flags & FLAGS.prevKv) !== 0,
     noPuts: (flags & FLAGS.noPuts) !== 0,
     noDeletes: (flags & FLAGS.noDeletes) !== 0,
+    bulk: (flags & FLAGS.bulk) !== 0,
   };
   return { kind: "watch", watchId, request, wantsIdentity: (flags & FLAGS.wantsIdentity) !== 0 };
 }

@@ -31,6 +31,8 @@ export interface KvSourceOptions<T> {
    * @default the value of `allowOverwrites`
    */
   readonly allowDeletes?: boolean;
+  /** Same as the `bulk` of a watch: records arrive up to 100 ms later, and cost less. @default false */
+  readonly bulk?: boolean;
   /** Converts a key and its value into a record. Return undefined to skip a key, which may then change. */
   readonly decode: (kv: KeyValue) => T | undefined;
 }
@@ -40,6 +42,7 @@ const RULES: OptionRules<KvSourceOptions<unknown>> = {
   prefix: required(is.string),
   allowOverwrites: is.boolean,
   allowDeletes: is.boolean,
+  bulk: is.boolean,
   decode: required(is.function),
 };
 
@@ -64,7 +67,11 @@ export function kvSource<T>(options: KvSourceOptions<T>): Source<T> {
   for (const [name, kv] of Object.entries(stores)) {
     validate.argument(`stores.${name}`, kv, is.object("a KvClient", ["range", "watch"]));
   }
-  const filter = { noDeletes: allowDeletes ?? false, prevKv: !(allowOverwrites && allowDeletes) };
+  const filter = {
+    noDeletes: allowDeletes ?? false,
+    prevKv: !(allowOverwrites && allowDeletes),
+    bulk: checked.bulk ?? false,
+  };
 
   function recordsOf(name: string, kvs: readonly KeyValue[], events: readonly WatchEvent[]): T[] {
     for (const { kind, prevKv } of events) {
@@ -176,7 +183,11 @@ interface Reading {
   readonly prefix: string;
   readonly signal: AbortSignal;
   readonly followsClock: boolean;
-  readonly filter: { readonly noDeletes: boolean; readonly prevKv: boolean };
+  readonly filter: {
+    readonly noDeletes: boolean;
+    readonly prevKv: boolean;
+    readonly bulk: boolean;
+  };
 }
 
 /** Written keys, in revision order. */

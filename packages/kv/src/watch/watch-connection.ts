@@ -17,6 +17,8 @@ const MAX_QUEUED_REPLIES = 1_024;
 const PAUSE_FACTOR = 9;
 /** Maximum pause, and therefore the maximum latency that pausing adds to an event. */
 const MAX_PAUSE_MS = 10;
+/** The pause after a message with events, if all watches have the option `bulk`. */
+const BULK_PAUSE_MS = 100;
 
 export interface WatchConnectionOptions {
   readonly clock: Clock;
@@ -34,6 +36,7 @@ export class WatchConnection {
   #replies: Uint8Array[] = [];
   #isClosed = false;
   #wantsIdentity = false;
+  #isBulk = true;
   /** Whether the log has confirmed, since the stream opened, that this node is up to date. */
   #isConfirmed = false;
   #wake: () => void = () => {};
@@ -81,6 +84,7 @@ export class WatchConnection {
     if (call.kind === "progress") return this.#confirm(call.timeoutMs);
     const { watchId, request } = call;
     this.#wantsIdentity ||= call.wantsIdentity;
+    this.#isBulk &&= request.bulk;
     try {
       this.#collector.watch(watchId, request);
     } catch (error) {
@@ -125,6 +129,7 @@ export class WatchConnection {
       const woken = new Promise<void>((resolve) => (this.#wake = resolve));
       const startedAtMs = this.#clock.now();
       const chunk = this.#replies;
+      const replyParts = chunk.length;
       this.#replies = [];
       // The client must learn which store this is before it receives any events from it.
       const isHeld = this.#wantsIdentity && !this.#isConfirmed;
@@ -135,7 +140,8 @@ export class WatchConnection {
       if (this.#isClosed) return;
       if (hasMore) await this.#sleep(0);
       else {
-        const pauseMs = Math.min(MAX_PAUSE_MS, PAUSE_FACTOR * spentMs);
+        const isBulk = this.#isBulk && chunk.length > replyParts;
+        const pauseMs = isBulk ? BULK_PAUSE_MS : Math.min(MAX_PAUSE_MS, PAUSE_FACTOR * spentMs);
         if (pauseMs >= 1) await this.#sleep(pauseMs);
         await woken;
       }

@@ -30,6 +30,13 @@ export interface WatchRequest {
   readonly noPuts?: boolean;
   /** Omit delete events. @default false */
   readonly noDeletes?: boolean;
+  /**
+   * Lets the node collect events for up to 100 ms, which costs it and the reader less under load. It
+   * has no effect once the same client has a watch without it.
+   *
+   * @default false
+   */
+  readonly bulk?: boolean;
 }
 
 /** The range and filters of a watch. Watches with equal targets receive the same events. */

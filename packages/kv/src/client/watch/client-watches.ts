@@ -13,6 +13,7 @@ const REQUEST_FIELDS = {
   prevKv: is.boolean,
   noPuts: is.boolean,
   noDeletes: is.boolean,
+  bulk: is.boolean,
 };
 const WATCH_KEYS = { ...BOUNDS, ...REQUEST_FIELDS };
 const RULES: OptionRules<WatchOptions> = {
@@ -47,10 +48,10 @@ export class ClientWatches {
     const { signal, progress = false, startRevision = range.startRevision ?? 0 } = options;
     const { timeoutMs = this.#options.timeoutMs } = options;
     const { prevKv = range.prevKv ?? false, noPuts = range.noPuts ?? false } = options;
-    const { noDeletes = range.noDeletes ?? false } = options;
+    const { noDeletes = range.noDeletes ?? false, bulk = range.bulk ?? false } = options;
     const key = Buffer.from(range.key);
     const rangeEnd = Buffer.from(range.rangeEnd ?? "");
-    const request = { key, rangeEnd, startRevision, prevKv, noPuts, noDeletes };
+    const request = { key, rangeEnd, startRevision, prevKv, noPuts, noDeletes, bulk };
     targetOf(request); // Throws if a node would reject the request.
     const starting = startRevision > 0 ? Promise.resolve(startRevision) : this.#afterCurrent();
     const maxBufferedBytes = this.#options.watchBufferBytes;
