@@ -39,10 +39,12 @@ export interface RaftOptions extends NodeOptions {
    * @default false
    */
   readonly readLeases?: boolean;
+  /** See `CoreOptions.defersCommitNotices`. @internal */
+  readonly defersCommitNotices?: boolean;
 }
 
 export type ValidatedRaftOptions = ValidatedNodeOptions &
-  Pick<RaftOptions, "voters" | "directory" | "bootstrap"> &
+  Pick<RaftOptions, "voters" | "directory" | "bootstrap" | "defersCommitNotices"> &
   Required<Pick<RaftOptions, "readLeases">>;
 
 export const MAX_VOTERS = 15;
@@ -53,6 +55,7 @@ export const GROUP_OPTION_RULES: OptionRules<Omit<RaftOptions, "directory">> = {
   voters: required(is.arrayOf(is.nonEmptyString)),
   bootstrap: is.boolean,
   readLeases: is.boolean,
+  defersCommitNotices: is.boolean,
 };
 
 export const DIRECTORY_RULE: OptionRules<RaftOptions>["directory"] = required(is.nonEmptyString);
@@ -74,6 +77,7 @@ export function validated(
     voters: [...voters],
     directory,
     readLeases,
+    ...(checked.defersCommitNotices && { defersCommitNotices: true }),
     ...validatedNodeOptions(checked, transport),
     ...(bootstrap !== undefined && { bootstrap }),
   };

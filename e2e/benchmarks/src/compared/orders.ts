@@ -7,6 +7,8 @@ import { systemClock } from "@quorate/runtime";
 
 /** The number of nodes that lead the three shards. Elections give this one most often. */
 const LEADING_NODES = 2;
+/** A build that moves all shards to one leader may never show that placement. */
+const MAX_STARTS = 4;
 
 /** Places orders over HTTP in the demo with one service. The callers share the gateway's process. */
 export default async function start(directory: string, callers: number): Promise<Work> {
@@ -20,13 +22,14 @@ export default async function start(directory: string, callers: number): Promise
   });
 }
 
-/** Shards that have the same leader share messages and syncs, so both builds need one placement. */
+/** Shards that have the same leader share messages and syncs, so every run needs one placement. */
 async function startPlaced(parent: string): Promise<Cluster> {
-  for (;;) {
+  for (let starts = 1; ; starts++) {
     const directory = await mkdtemp(join(parent, "orders-"));
     const cluster = await startCluster({ directory, services: 1, port: 0 });
     const { shards } = await cluster.status();
-    if (new Set(shards.map(({ leader }) => leader)).size === LEADING_NODES) return cluster;
+    const leaders = new Set(shards.map(({ leader }) => leader));
+    if (leaders.size === LEADING_NODES || starts === MAX_STARTS) return cluster;
     await cluster.stop();
   }
 }

@@ -171,7 +171,8 @@ function logOptions(name: string, nodeId: string, node: ShardOptions): LogContex
   const start = isJoining ? joiningOptions(nodeId, voters) : isNew && { bootstrap };
   const hosted = { ...common, ...start };
   return {
-    hosted,
+    // Clients write through a shard's leader, so only watches and stale reads notice the delay.
+    hosted: { ...hosted, defersCommitNotices: name !== COORDINATION },
     raft: { ...hosted, directory },
     raftStorage: { ...storage, voters: hosted.voters },
     paxos: { ...common, directory, bootstrap, window: PAXOS_WINDOW },

@@ -86,6 +86,7 @@ export class Candidate implements Role {
   }
 
   start(byTransfer: boolean): void {
+    this.#server.campaignedByTransfer = byTransfer;
     const { others, id, log, term } = this.#server;
     this.#server.promise(id, { type: "vote-granted", term });
     const request = { type: "vote-request", term, last: log.last } as const;

@@ -38,4 +38,11 @@ export interface CoreOptions extends FlowLimits {
    * @default false
    */
   readonly quiesces?: boolean;
+  /**
+   * Lets a busy leader leave a commit for its next append or heartbeat to announce. Followers then
+   * apply it up to a heartbeat later, so use it only if callers write through the leader.
+   *
+   * @default false
+   */
+  readonly defersCommitNotices?: boolean;
 }

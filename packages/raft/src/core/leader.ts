@@ -18,6 +18,8 @@ import type { Role, Server } from "./server.ts";
 
 /** Maximum followers before the leader stops adding removed nodes just to notify them. */
 const MAX_FOLLOWERS = 100;
+/** A leader is busy while it has more recent entries than this. */
+const BUSY_ENTRIES = 3;
 
 /** §5.3, §5.4, §6 and §8: replicates and commits entries, changes members and confirms reads. */
 export class Leader implements Role {
@@ -36,6 +38,8 @@ export class Leader implements Role {
   #ownMatchIndex = 0;
   /** Size of the uncommitted entries of this term. Entries of earlier terms do not count. */
   #uncommittedBytes = 0;
+  /** Counts the new entries, and is halved at each heartbeat. */
+  #recentEntries = 0;
   #sinceHeartbeatMs = 0;
   #sinceQuorumCheckMs = 0;
   readonly #delivery: Delivery<unknown>;
@@ -116,6 +120,7 @@ export class Leader implements Role {
     this.#quiescence.end();
     const { log, term } = this.#server;
     log.appendNew(term, kind, payload, head);
+    this.#recentEntries++;
     this.#uncommittedBytes += recordBytesOf(payload, head);
     return log.lastIndex;
   }
@@ -174,6 +179,7 @@ export class Leader implements Role {
     this.#sinceHeartbeatMs += elapsedMs;
     if (this.#sinceHeartbeatMs < heartbeatMs) return isCheckDue;
     this.#sinceHeartbeatMs = 0;
+    this.#recentEntries >>= 1;
     this.followerSet.startInterval();
     const hasWork = this.#transfer.successor || !this.reads.isEmpty || this.changes.isInProgress;
     const isIdle = !hasWork && this.#quiescence.isDue;
@@ -247,9 +253,12 @@ export class Leader implements Role {
    * Announces a commit that no append will carry, so the follower need not wait for a heartbeat.
    */
   #announceCommit(to: string, progress: Progress): void {
-    const { commitIndex, log, outbox, term } = this.#server;
+    const { commitIndex, log, options, outbox, term } = this.#server;
     const isIdle = commitIndex === log.lastIndex && progress.matchIndex === commitIndex;
     if (!isIdle || progress.commitTold >= commitIndex) return;
+    // The flush that follows a heartbeat announces it at the latest.
+    const isBusy = this.#recentEntries > BUSY_ENTRIES && this.#sinceHeartbeatMs > 0;
+    if (isBusy && options.defersCommitNotices && !this.changes.isInProgress) return;
     progress.commitTold = commitIndex;
     outbox.send(to, { type: "commit-notice", term, commitIndex });
   }

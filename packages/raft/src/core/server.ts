@@ -59,6 +59,8 @@ export class Server {
    * With `readLeases`, the remaining time in which this node votes for no new leader in any term.
    */
   leasedMs = 0;
+  /** Whether the previous leader requested this node's latest campaign. */
+  campaignedByTransfer = false;
   /** Whether the state machine is restoring a snapshot. */
   isRestoring = false;
   /** Whether timers are stopped because the group is idle. */

@@ -80,6 +80,7 @@ function statusOf(core: RaftCore, appliedIndex: number): RaftStatus {
     leader: server.leader,
     term: server.term,
     votedFor: server.votedFor,
+    ...(leadership && server.campaignedByTransfer && { leadsByTransfer: true }),
     isVoter: server.isVoter,
     commitIndex: server.commitIndex,
     appliedIndex,

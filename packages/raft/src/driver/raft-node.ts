@@ -44,4 +44,6 @@ export interface RaftNode<S extends StateMachine> extends ReconfigurableNode<S, 
 
 export interface RaftStatus extends MemberStatus {
   readonly votedFor: string | undefined;
+  /** Set on a leader that the previous one chose. @internal */
+  readonly leadsByTransfer?: true;
 }
