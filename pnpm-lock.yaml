@@ -1656,6 +1656,9 @@ importers:
       '@quorate/bench':
         specifier: workspace:^
         version: link:../../tools/bench
+      '@quorate/raft':
+        specifier: workspace:^
+        version: link:../raft
       '@quorate/servers':
         specifier: workspace:^
         version: link:../../tools/servers

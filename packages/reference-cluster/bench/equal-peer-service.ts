@@ -1,9 +1,6 @@
-import type { AddressInfo } from "node:net";
-import type { Order, OrderRequest } from "@quorate/food-ordering";
-import { newOrder, ORDER_REQUEST_SCHEMA } from "@quorate/food-ordering/internal";
-import { timeOrderedId } from "@quorate/runtime/internal";
-import fastify from "fastify";
+import type { Order } from "@quorate/food-ordering";
 import { Pool } from "pg";
+import { serveValidatedOrders } from "./fastify-orders.ts";
 
 /**
  * The order service of the equal peer. It validates orders with the demo's schema, and inserts
@@ -50,17 +47,4 @@ function insert(): void {
   );
 }
 
-const server = fastify({ ajv: { customOptions: { coerceTypes: false, removeAdditional: false } } });
-server.post<{ Body: OrderRequest }>(
-  "/orders",
-  { schema: { body: ORDER_REQUEST_SCHEMA } },
-  async ({ body }, reply) => {
-    const order = newOrder(timeOrderedId(), Date.now(), body);
-    await store(order);
-    reply.code(201).header("location", `/orders/${order.id}`);
-    return order;
-  },
-);
-await server.listen({ host: "127.0.0.1", port: 0 });
-process.once("disconnect", () => process.exit());
-process.send!((server.server.address() as AddressInfo).port);
+await serveValidatedOrders(store);

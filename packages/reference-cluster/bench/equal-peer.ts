@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { fork } from "node:child_process";
+import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -81,18 +81,13 @@ export async function withEqualPeer<R>(
   await requireQuorum(client);
   await client.query(SCHEMA);
 
-  const service = fork(join(import.meta.dirname, "equal-peer-service.ts"), [`${port}`]);
-  const exit = once(service, "exit");
-  stack.defer(async () => {
-    if (service.connected) service.disconnect();
-    await exit;
-  });
-  const [servicePort] = (await once(service, "message")) as [number];
-  const url = `http://127.0.0.1:${stack.adopt(await startGateway(servicePort), stop).port}`;
-  await requireValidation(url);
+  const service = await startService(stack, "equal-peer-service.ts", [`${port}`]);
 
-  const loading = load(url);
-  await countDuring(client, loading);
+  const loading = load(await startGateway(stack, [service.port]));
+  await countDuring(loading, () => updateCounts(client));
+  // Another transaction, such as an automatic ANALYZE, can hold the cursor back.
+  const uncounted = "SELECT FROM orders WHERE inserted_by >= (TABLE counted) LIMIT 1";
+  while ((await client.query(uncounted)).rowCount) await updateCounts(client);
   const { rows } = await client.query("SELECT sum(orders)::int AS orders FROM totals");
   const result = await loading;
   assert.deepEqual(rows, [{ orders }], "the live counts must include each order once");
@@ -116,15 +111,13 @@ async function requireValidation(url: string): Promise<void> {
   assert.equal(response.status, 400, await response.text());
 }
 
-/** Updates the live counts periodically, until `work` has settled and all its orders are counted. */
-async function countDuring(client: Client, work: Promise<unknown>): Promise<void> {
+/** Calls `count` at the interval of the live counts, until `work` has settled. */
+export async function countDuring(
+  work: Promise<unknown>,
+  count: () => Promise<unknown>,
+): Promise<void> {
   const settled = Promise.allSettled([work]).then(() => true);
-  while (!(await Promise.race([settled, setTimeout(COUNT_INTERVAL_MS, false)]))) {
-    await updateCounts(client);
-  }
-  // Another transaction, such as an automatic ANALYZE, can hold the cursor back.
-  const uncounted = "SELECT FROM orders WHERE inserted_by >= (TABLE counted) LIMIT 1";
-  while ((await client.query(uncounted)).rowCount) await updateCounts(client);
+  while (!(await Promise.race([settled, setTimeout(COUNT_INTERVAL_MS, false)]))) await count();
 }
 
 async function updateCounts(client: Client): Promise<void> {
@@ -132,9 +125,33 @@ async function updateCounts(client: Client): Promise<void> {
   await client.query(TOP_DISHES);
 }
 
-/** Starts nginx with one worker, persistent connections and no access log. */
-function startGateway(servicePort: number): Promise<StartedServer> {
-  return startServer("nginx", async (directory, port) => {
+/** Starts a program that calls `serveValidatedOrders`, and stops it with `stack`. */
+export async function startService(
+  stack: AsyncDisposableStack,
+  program: string,
+  args: readonly string[],
+): Promise<{ readonly child: ChildProcess; readonly port: number }> {
+  const child = fork(join(import.meta.dirname, program), args);
+  const exit = once(child, "exit");
+  stack.defer(async () => {
+    if (child.connected) child.disconnect();
+    await exit;
+  });
+  const [port] = (await once(child, "message")) as [number];
+  return { child, port };
+}
+
+/**
+ * Starts nginx with one worker, persistent connections and no access log, and returns its URL.
+ *
+ * @throws if the services accept an invalid order.
+ */
+export async function startGateway(
+  stack: AsyncDisposableStack,
+  servicePorts: readonly number[],
+): Promise<string> {
+  const servers = servicePorts.map((port) => `server 127.0.0.1:${port};`).join(" ");
+  const gateway = await startServer("nginx", async (directory, port) => {
     const file = join(directory, "nginx.conf");
     const temporaryPaths = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
       (name) => `${name}_temp_path ${directory}/${name};`,
@@ -145,7 +162,7 @@ function startGateway(servicePort: number): Promise<StartedServer> {
       events { worker_connections 1024; }
       http {
         access_log off; keepalive_requests 10000000; ${temporaryPaths.join(" ")}
-        upstream orders { server 127.0.0.1:${servicePort}; keepalive 128; keepalive_requests 10000000; }
+        upstream orders { ${servers} keepalive 128; keepalive_requests 10000000; }
         server {
           listen 127.0.0.1:${port};
           location / { proxy_pass http://orders; proxy_http_version 1.1; proxy_set_header Connection ""; }
@@ -155,4 +172,8 @@ function startGateway(servicePort: number): Promise<StartedServer> {
     const responds = (): Promise<boolean> => fetch(`http://127.0.0.1:${port}`).then(() => true);
     return { command: ["nginx", "-c", file, "-p", directory], ready: { answers: responds } };
   });
+  stack.defer(() => gateway.stop());
+  const url = `http://127.0.0.1:${gateway.port}`;
+  await requireValidation(url);
+  return url;
 }

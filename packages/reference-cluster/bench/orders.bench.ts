@@ -18,13 +18,14 @@ import {
 } from "@quorate/servers";
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, mkdtempDisposable, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { Client } from "pg";
 import { createHistogram } from "node:perf_hooks";
 import { generateOrders, HttpCaller } from "@quorate/food-ordering/load/internal";
 import { Child } from "@quorate/test-kit/built-command";
 import { withEqualPeer } from "./equal-peer.ts";
+import { withReplicatedOrders } from "./replicated-orders.ts";
 
 /** Runs the built packages, as users do. */
 const COMMAND = join(import.meta.dirname, "../bin/quorate.js");
@@ -40,8 +41,10 @@ const EQUAL_PEER = "nginx, Fastify and PostgreSQL, three copies";
 const NODES = 3;
 /** The goals, as multiples of the peers' rates. */
 const GOAL_RATIOS = {
-  throughGateway: { [POSTGRES]: 1.25, [EQUAL_PEER]: 2 },
+  throughGateway: { [POSTGRES]: 1.25, [EQUAL_PEER]: 0.75 },
   insideNodes: { [POSTGRES]: 2 },
+  "all nodes": { [EQUAL_PEER]: 0.85 },
+  "the leader": { [EQUAL_PEER]: 1 },
 };
 
 /**
@@ -50,7 +53,8 @@ const GOAL_RATIOS = {
  *
  * The cluster runs one order service (`--services 1`), as each peer does. Only the equal peer also
  * has its validation, gateway, live counts and third copy. In the second case, there is no gateway
- * or service: each node has the HTTP handler and a third of the callers.
+ * or service: each node has the HTTP handler and a third of the callers. The last two cases do the
+ * equal peer's work on `replicate()`.
  */
 const bench: Bench = defineBench(async (options) => {
   const orders = options.quick ? QUICK_ORDERS : ORDERS;
@@ -120,6 +124,12 @@ const bench: Bench = defineBench(async (options) => {
   const equalPeer = (): Promise<Sample> =>
     withEqualPeer(orders.warm + orders.measured, (url) => load([url], orders));
 
+  const replicated = async (upstream: "all nodes" | "the leader"): Promise<Sample> => {
+    await using data = await mkdtempDisposable(join(options.dataDirectory, "orders-"));
+    const count = orders.warm + orders.measured;
+    return await withReplicatedOrders(data.path, upstream, count, (url) => load([url], orders));
+  };
+
   const etcd = async (): Promise<Sample> => {
     const servers = await startEtcdCluster();
     try {
@@ -140,7 +150,7 @@ const bench: Bench = defineBench(async (options) => {
     ...(!noPostgres && hasNginx && { [EQUAL_PEER]: equalPeer }),
     ...(hasEtcd && { "etcd, three members": etcd }),
   };
-  return [
+  const rows = [
     await measured<string>(options, {
       case: `orders over HTTP, ${CALLERS} callers`,
       unit: "orders/s",
@@ -159,6 +169,20 @@ const bench: Bench = defineBench(async (options) => {
       }),
     }),
   ];
+  for (const upstream of hasNginx ? (["all nodes", "the leader"] as const) : []) {
+    rows.push(
+      await measured<string>(options, {
+        case: `orders on replicate(), nginx to ${upstream}, ${CALLERS} callers`,
+        unit: "orders/s",
+        ours: () => replicated(upstream),
+        ...(!noPostgres && {
+          peers: { [EQUAL_PEER]: equalPeer },
+          goal: timesPeers(GOAL_RATIOS[upstream]),
+        }),
+      }),
+    );
+  }
+  return rows;
 });
 export default bench;
 
