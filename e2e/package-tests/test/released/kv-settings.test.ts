@@ -46,3 +46,11 @@ describe.each(releases("key-locks"))("a lock written by $release", (recording) =
     }
   });
 });
+
+describe.each(releases("write-batches"))("a batch written by $release", (recording) => {
+  it.each(STORAGES)("has a revision for each write that it applied (%s)", async (name) => {
+    const kv = await open(recording, name);
+    expect([...(await kv.getStrings(""))]).toEqual([["soups", "second"]]);
+    expect(await kv.get("soups")).toMatchObject({ createRevision: 2, modRevision: 4, version: 2 });
+  });
+});
