@@ -2,7 +2,7 @@ import { setMaxListeners } from "node:events";
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
 import { is, type OptionRules, required } from "@quorate/runtime/options/internal";
 import { OperationChannel, outsideTraces } from "@quorate/runtime/tracing/internal";
-import type { OperationDetails, TraceHeaders } from "@quorate/runtime/tracing";
+import type { Operation, OperationDetails } from "@quorate/runtime/tracing";
 import type { Transport } from "@quorate/transport";
 import type { BackupPart } from "../backup/export-backup.ts";
 import { BYTES_LIKE_RULE, type BytesLike, utf8 } from "../byte-string.ts";
@@ -425,23 +425,27 @@ class RetryingKvClient implements ExtendedKvClient {
     options: CallOptions,
   ): Promise<WriteOutcome<ResultOf<K>>> {
     if (!CALLS.hasSubscribers) return this.#startWrite<K>(operation, options, undefined);
-    return CALLS.trace(this.#detailsOf(operation.kind, operation), async (call) => {
-      const outcome = await this.#startWrite<K>(operation, options, call.headers);
-      if (outcome.kind !== "committed") call.failure = `${outcome.kind}:${outcome.reason}`;
-      return outcome;
-    });
+    return CALLS.trace(this.#detailsOf(operation.kind, operation), (traced) =>
+      this.#startWrite<K>(operation, options, traced),
+    );
   }
 
   #startWrite<K extends Exclude<Command["kind"], "range">>(
     operation: Command & { readonly kind: K },
     options: CallOptions,
-    traceHeaders: TraceHeaders | undefined,
+    traced: Operation<unknown> | undefined,
   ): Promise<WriteOutcome<ResultOf<K>>> {
-    return new Promise((resolve, reject) => {
+    return new Promise((settle, reject) => {
+      const resolve = (outcome: WriteOutcome<ResultOf<K>>): void => {
+        if (traced && outcome.kind !== "committed") {
+          traced.failure = `${outcome.kind}:${outcome.reason}`;
+        }
+        settle(outcome);
+      };
       const deadline = this.#limits.deadline(options);
       const command = encodeOrReject(operation);
       if (!(command instanceof Uint8Array)) return resolve(command);
-      const call = { kind: operation.kind, command, deadline, traceHeaders };
+      const call = { kind: operation.kind, command, deadline, traceHeaders: traced?.headers };
       const write = new PendingWrite<K>(call, this.#limits, resolve, reject);
       if (this.#limits.enter()) return this.#writes.start(write);
       this.#limits.queue(command.length, deadline, {
