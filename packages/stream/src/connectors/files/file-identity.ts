@@ -100,6 +100,8 @@ export const SUM_BYTES = 4_096;
 const COMPRESSED_TAIL_BYTES = 8;
 const MAX_BODY_BYTES = 2 ** 24;
 const CHUNK_BYTES = 2 ** 16;
+/** An upload, a copying or a compression that has paused for this long has ended. */
+export const MAX_STALL_MS: number = 10 * 60_000;
 
 /** Whether the position identifies no content. */
 export function isEmpty({ position }: KnownFile): boolean {

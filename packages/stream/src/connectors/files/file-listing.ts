@@ -2,7 +2,7 @@ import { basename, dirname, isAbsolute, posix, relative, resolve, sep } from "no
 import { isHiddenFileName, withoutRepeatedLinks } from "@quorate/records/internal";
 import { FileSystemError } from "@quorate/runtime";
 import { StreamError } from "../../base/stream-error.ts";
-import { isLog, isSameFile, type KnownFile } from "./file-identity.ts";
+import { isLog, type KnownFile } from "./file-identity.ts";
 import type { FilesSourceSettings } from "./files-source.ts";
 import type { Entry, InputDisk } from "./input-disk.ts";
 import { earlierNames, isLogName, isNumbered, namesAbove } from "./log-names.ts";
@@ -129,6 +129,10 @@ export class FileListing {
     const existing = new Set([...names, ...below]);
     this.unselected = [...existing.difference(this.#wanted)];
     const near = new Set(displaced?.map(({ name }) => posix.dirname(name)));
+    // A log may be in `olddir`. A replaced file in `done` keeps its position from its successor.
+    const moved = displaced?.filter((file) => isLog(file) || this.#wanted.has(file.name));
+    const parents = new Set(moved?.map(({ name }) => posix.dirname(name)));
+    for (const other of this.#others) if (parents.has(posix.dirname(other))) near.add(other);
     const sinceMs = (displaced ?? []).reduce(
       (ms, { position }) => Math.min(ms, position.createdAtMs ?? -Infinity),
       Infinity,
@@ -143,8 +147,6 @@ export class FileListing {
       const isRelated = this.#wanted.has(name) || knownNames.has(name) || own.length > 0;
       if (isRelated || near.has(posix.dirname(name))) candidates.set(name, own);
     }
-    const putAside = await this.#putAside(below, displaced ?? []);
-    for (const name of putAside) candidates.getOrInsert(name, []);
     const files = [...(await this.#entries([...candidates.keys()], "file"))]
       .map(([name, entry]) => ({
         name,
@@ -156,7 +158,6 @@ export class FileListing {
         (file) =>
           file.isSelected ||
           knownNames.has(file.name) ||
-          putAside.has(file.name) ||
           file.logs.length > 0 ||
           (file.entry.modifiedAtMs ?? Infinity) >= sinceMs,
       );
@@ -172,28 +173,7 @@ export class FileListing {
     return [...skipped];
   }
 
-  /**
-   * Finds the replaced files that were moved into a subdirectory, as to `done/orders.csv`. They keep
-   * their positions, so their successors are read in full even if they start with the same rows.
-   */
-  async #putAside(
-    below: readonly string[],
-    displaced: readonly KnownFile[],
-  ): Promise<ReadonlySet<string>> {
-    const replaced = new Map(
-      displaced.filter(({ name }) => this.#wanted.has(name)).map((file) => [file.name, file]),
-    );
-    if (replaced.size === 0) return new Set();
-    const originsOf = (name: string): readonly KnownFile[] =>
-      namesAbove(name).flatMap((above) => replaced.get(above) ?? []);
-    const names = below.filter((name) => originsOf(name).length > 0);
-    const moved = new Set<string>();
-    for (const [name, entry] of await this.#entries(names, "file"))
-      if (originsOf(name).some(({ position }) => isSameFile(entry, position))) moved.add(name);
-    return moved;
-  }
-
-  /** Dated subdirectories may hold the input or an archive of it, and only the user knows which. */
+  /** Dated subdirectories may hold the input, or an archive into which read files were moved. */
   async #checkDatedDirectories(): Promise<void> {
     if (this.#options.recursive !== undefined || this.#only !== undefined) return;
     for (const name of this.#others) {
@@ -206,17 +186,17 @@ export class FileListing {
     }
   }
 
+  /** Whether a file was written in the directory or below it. Moving a file changes its status later. */
   async #hasDatedFiles(directory: string, depth: number): Promise<boolean> {
     const children = (await this.#disk.list(this.path(directory))) ?? [];
     const names = children.map((name) => `${directory}/${name}`);
-    const directories = await this.#entries(names, "directory");
-    for (const name of names) {
-      const isDated = depth < MAX_DATED_DEPTH && DATED.test(posix.basename(name));
-      const hasFiles = directories.has(name)
-        ? isDated && (await this.#hasDatedFiles(name, depth + 1))
-        : await isSelected(this.#options, name);
-      if (hasFiles) return true;
-    }
+    for (const [name, entry] of await this.#entries(names, "file"))
+      if (entry.changedAtMs === entry.modifiedAtMs && (await isSelected(this.#options, name)))
+        return true;
+    if (depth === MAX_DATED_DEPTH) return false;
+    const dated = names.filter((name) => DATED.test(posix.basename(name)));
+    for (const name of (await this.#entries(dated, "directory")).keys())
+      if (await this.#hasDatedFiles(name, depth + 1)) return true;
     return false;
   }
 

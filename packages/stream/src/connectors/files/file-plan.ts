@@ -13,7 +13,8 @@ import { posix } from "node:path";
 import { uncompressedName } from "@quorate/records/internal";
 import { type FilePosition, isEmpty, isLog, isSameFile, type KnownFile } from "./file-identity.ts";
 import type { ListedFile } from "./file-listing.ts";
-import { earlierNames, hasHigherCounter, isLogName, isNumbered } from "./log-names.ts";
+import type { Entry } from "./input-disk.ts";
+import { earlierNames, hasHigherCounter, isLogName, isNumbered, shapeOf } from "./log-names.ts";
 import { Rotations } from "./log-rotations.ts";
 
 /** A file that is new or has changed, and how its content relates to positions and other files. */
@@ -28,6 +29,8 @@ export interface SeenFile extends ListedFile {
   readonly start: FilePosition;
   /** The splits whose read bytes the file starts with. */
   readonly continues: readonly string[];
+  /** Whether it is the file of a position, and was edited between the ends of the read bytes. */
+  readonly isEdited: boolean;
   /** The position at its end, by each split that has been read beyond that end. */
   readonly endsWithin: ReadonlyMap<string, FilePosition>;
   /** The files that hold all of its text, and from which it may have been made. */
@@ -55,6 +58,8 @@ export interface Assignment {
   readonly file: SeenFile;
   readonly position: FilePosition;
   readonly known?: KnownFile | undefined;
+  /** Whether the file may also be a new export that repeats the known file. */
+  readonly isInDoubt?: boolean;
 }
 
 export interface Plan {
@@ -70,16 +75,19 @@ interface Claim extends Assignment {
   readonly rank: readonly number[];
 }
 
+/** The evidence that a file was made from a known one, weakest first. */
+const EVIDENCE = { none: 0, unknown: 1, content: 2, beside: 3, name: 4, file: 5 } as const;
+
 /** Gives each position to at most one file, and selects the other files that must be read. */
 export function planFiles(changes: Changes): Plan {
   const { unchanged, loose, files } = changes;
   const names = new Set([...unchanged.keys(), ...files.map(({ name }) => name)]);
   const continued = new Map<string, Assignment>();
   const taken = new Set<KnownFile | undefined>();
-  for (const { file, known, position } of claims(changes, names).toSorted(byRank)) {
+  for (const { file, known, position, isInDoubt } of claims(changes, names).toSorted(byRank)) {
     if (taken.has(known) || continued.has(file.name)) continue;
     taken.add(known);
-    continued.set(file.name, assignment(file, position, known));
+    continued.set(file.name, { ...assignment(file, position, known), isInDoubt });
   }
   const rotations = new Rotations(changes, continued);
   const wanted = files.filter(
@@ -112,10 +120,10 @@ function claims({ loose, files }: Changes, names: ReadonlySet<string>): readonly
   const emptyByName = Map.groupBy(empty, nameOf);
   const entries = new Map(files.map(({ name, entry }) => [name, entry]));
   /** Whether a plain copy in another directory adds nothing, and no truncation explains it. */
-  const isBackup = (file: SeenFile, { name, position }: KnownFile): boolean => {
-    if (file.isSelected || file.isCompressed || file.size > position.at) return false;
-    const isTruncated = entries.has(name) && isSameFile(entries.get(name)!, position) !== false;
-    return !isTruncated && posix.dirname(file.name) !== posix.dirname(name);
+  const isBackup = (file: SeenFile, known: KnownFile): boolean => {
+    if (file.isSelected || file.isCompressed || file.size > known.position.at) return false;
+    const isElsewhere = posix.dirname(file.name) !== posix.dirname(known.name);
+    return isElsewhere && !isTruncated(known, entries.get(known.name));
   };
   const all: Claim[] = [];
   for (const file of files) {
@@ -123,21 +131,27 @@ function claims({ loose, files }: Changes, names: ReadonlySet<string>): readonly
     const isCopy = copyOf.length > 0;
     for (const known of file.continues.map((split) => bySplit.get(split)!)) {
       const isOwn = isSameFile(entry, known.position);
-      const sign = isOwn ? 5 : succession(file, known, names.has(known.name));
+      const successor = entries.get(known.name);
+      const sign = isOwn
+        ? EVIDENCE.file
+        : succession(file, known, names.has(known.name), successor);
       const isExtra = isCopy ? !isCompressedFrom(file, known) : isBackup(file, known);
-      if (sign === 0 || (isExtra && !isOwn)) continue;
+      if (sign === EVIDENCE.none || (isExtra && !isOwn)) continue;
       const { at, sum, id } = known.position;
       // A file that starts with two positions continues the longer one. The other is a shared header.
       const bytes = Math.max(at, sum?.bytes ?? 0);
       const isCertain = isOwn === true && id !== undefined;
       const rank = [isCertain ? 3 : 2, bytes, sign, Number(name === known.name)];
-      all.push({ file, known, position: known.position, rank });
+      const isInDoubt = sign === EVIDENCE.content && mayBeExport(file, known);
+      all.push({ file, known, position: known.position, rank, isInDoubt });
     }
     if (isCopy) continue;
     // A log can be read further between its copying and its truncation.
     for (const [split, position] of file.endsWithin) {
       const known = bySplit.get(split)!;
-      if (!isBackup(file, known)) all.push({ file, known, position, rank: [1] });
+      const isRelated =
+        file.logs.includes(known.name) || isTruncated(known, entries.get(known.name));
+      if (isRelated && !isBackup(file, known)) all.push({ file, known, position, rank: [1] });
     }
     // A position without content stays with its file, or else with its name.
     for (const known of emptyById.get(entry.id) ?? []) {
@@ -151,6 +165,12 @@ function claims({ loose, files }: Changes, names: ReadonlySet<string>): readonly
     }
   }
   return all;
+}
+
+/** Whether neither a name nor growth shows that a copy of the known file belongs to a log. */
+function mayBeExport({ isSelected, logs, size }: SeenFile, known: KnownFile): boolean {
+  if (!isSelected || logs.length > 0 || known.position.isLog) return false;
+  return !isLog(known) || size === known.position.at;
 }
 
 /** Whether a file replaces a rotated one, and only looks like a copy because its log repeats it. */
@@ -167,39 +187,60 @@ function byRank(a: Claim, b: Claim): number {
   return (b.file.entry.modifiedAtMs ?? 0) - (a.file.entry.modifiedAtMs ?? 0);
 }
 
+/** Whether the file under a known name, which no longer continues its position, is the same one. */
+function isTruncated({ position }: KnownFile, successor: Entry | undefined): boolean {
+  return successor !== undefined && isSameFile(successor, position) !== false;
+}
+
 /**
- * Returns the strength of the evidence that `file` was made from the known file, or 0 if there is
- * none. Equal content is no evidence: a deleted export and a later one with its rows are two files.
+ * Returns the `EVIDENCE` that `file` was made from the known file. Equal content alone is none: a
+ * deleted export and a later one with its rows are two files.
  *
  * @param isReplaced Whether a file has the known file's name.
+ * @param successor The status of that file, unless it is unchanged.
  */
-function succession(file: SeenFile, known: KnownFile, isReplaced: boolean): number {
+function succession(
+  file: SeenFile,
+  known: KnownFile,
+  isReplaced: boolean,
+  successor: Entry | undefined,
+): number {
   const { name, entry, isCompressed } = file;
   const { createdAtMs, modifiedAtMs = createdAtMs, missingSinceMs, isRotated } = known.position;
   // The file was rewritten, restored, compressed or extracted.
-  if (uncompressedName(name) === uncompressedName(known.name))
-    return (entry.createdAtMs ?? -Infinity) > (missingSinceMs ?? Infinity) ? 0 : 4;
-  if (file.isArchive) return Number((entry.modifiedAtMs ?? Infinity) >= (modifiedAtMs ?? 0));
+  if (uncompressedName(name) === uncompressedName(known.name)) {
+    const isLater = (entry.createdAtMs ?? -Infinity) > (missingSinceMs ?? Infinity);
+    return isLater ? EVIDENCE.none : EVIDENCE.name;
+  }
+  if (file.isArchive)
+    return (entry.modifiedAtMs ?? Infinity) < (modifiedAtMs ?? 0)
+      ? EVIDENCE.none
+      : EVIDENCE.unknown;
   // The file was rotated by copying or compressing it.
   const base = posix.basename(name);
   const knownBase = posix.basename(known.name);
   const directory = posix.dirname(name);
   const knownDirectory = posix.dirname(known.name);
   const isNear = directory === knownDirectory || posix.dirname(directory) === knownDirectory;
-  if (isNear && (earlierNames(base).includes(knownBase) || base.startsWith(`${knownBase}.`))) {
-    if (isReplaced || isCompressed || isLog(known) || isNumbered(name, known.name))
-      return directory === knownDirectory ? 3 : 2;
-  }
+  const isNamed = earlierNames(base).includes(knownBase) || base.startsWith(`${knownBase}.`);
+  if (isNear && isNamed && (isLog(known) || isNumbered(name, known.name)))
+    return directory === knownDirectory ? EVIDENCE.beside : EVIDENCE.content;
   // A rotated file was compressed or restored under its next number.
   const isRotationOf = (log: string): boolean =>
     isLogName(log) || known.position.isLog === true || isNumbered(knownBase, log);
-  if (hasHigherCounter(name, known.name) && earlierNames(knownBase).some(isRotationOf)) {
-    // The positions of 0.3.0 do not record the compression.
-    const wasPlain = uncompressedName(known.name) === known.name;
-    if (isReplaced || (isCompressed && (isRotated || wasPlain))) return 2;
-  }
+  // The positions of 0.3.0 do not record the compression.
+  const wasPlain = uncompressedName(known.name) === known.name;
+  if (hasHigherCounter(name, known.name) && earlierNames(knownBase).some(isRotationOf))
+    if (isReplaced || (isCompressed && (isRotated || wasPlain))) return EVIDENCE.content;
+  // A plain copy is complete before its original is replaced.
+  const isEarlier = (entry.modifiedAtMs ?? -Infinity) <= (successor?.changedAtMs ?? Infinity);
+  if (isNear && isNamed && (isCompressed || (isReplaced && isEarlier))) return EVIDENCE.content;
+  // A log's copy can have any name, except that of the next file in a series.
+  const isCopy = isCompressed ? wasPlain : isEarlier && isTruncated(known, successor);
+  if (isNear && isLog(known) && isCopy && shapeOf(name) !== shapeOf(known.name))
+    return EVIDENCE.content;
   // Without the identity of files, a renamed file cannot be told from an equal one.
-  return Number(isSameFile(entry, known.position) === undefined);
+  return isSameFile(entry, known.position) === undefined ? EVIDENCE.unknown : EVIDENCE.none;
 }
 
 /** Whether a finished file was moved out of the way, as to `orders.csv.done`, and needs no split. */
@@ -212,7 +253,7 @@ function assignment(file: SeenFile, from: FilePosition, known?: KnownFile): Assi
   const { version: _, missingSinceMs: __, hasOpenLine: ___, ...progress } = from;
   const before = known?.position;
   const { name, size, isCompressed, isSelected, entry } = file;
-  const hasGrown = !isCompressed && size > (from.decodedBytes ?? from.at);
+  const hasGrown = !isCompressed && !before?.isTorn && size > (from.decodedBytes ?? from.at);
   const isMoved = known !== undefined && known.name !== name;
   const log = before?.rotatedFrom ?? (isMoved ? known.name : isSelected ? undefined : file.logs[0]);
   // A new log can take the position of a rotated file that had only the same header.
@@ -226,6 +267,7 @@ function assignment(file: SeenFile, from: FilePosition, known?: KnownFile): Assi
     isLog: before?.isLog || (isAppended && isSameFile(entry, from) !== false),
     // The time orders the files of a log, and not every compressor preserves it.
     modifiedAtMs: (isCompressed && before?.isRotated && before.modifiedAtMs) || entry.modifiedAtMs,
+    ...(file.isEdited && { body: undefined }),
     isTorn: before?.isTorn,
     startsInLine: before?.startsInLine,
   };

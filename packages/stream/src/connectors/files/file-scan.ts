@@ -1,22 +1,24 @@
 import { posix } from "node:path";
 import { compareTexts, uncompressedName } from "@quorate/records/internal";
-import { FileSystemError } from "@quorate/runtime";
+import { type Clock, FileSystemError } from "@quorate/runtime";
 import {
   endsInLine,
   type FilePosition,
   Fingerprint,
   fileSource,
   isEmpty,
+  isLog,
   isSameFile,
   type KnownFile,
   matchesBody,
+  MAX_STALL_MS,
   PositionIndex,
   SUM_BYTES,
   unlessCorrupt,
 } from "./file-identity.ts";
 import type { FileListing, ListedFile } from "./file-listing.ts";
 import type { Changes, SeenFile } from "./file-plan.ts";
-import { type InputDisk, type InputFile, withFile } from "./input-disk.ts";
+import { type Entry, type InputDisk, type InputFile, withFile } from "./input-disk.ts";
 import type { LogArchives } from "./log-archives.ts";
 import { isLogName, shapeOf } from "./log-names.ts";
 
@@ -32,6 +34,8 @@ interface Inspection {
   readonly loose: ReadonlyMap<string, KnownFile>;
   /** The present and the first names of the files with positions. */
   readonly knownLogs: ReadonlySet<string>;
+  /** The logs that were seen to grow. */
+  readonly grown: ReadonlySet<string>;
   /** The names of each log's rotated files, except for archives. */
   readonly rotations: ReadonlyMap<string, readonly string[]>;
 }
@@ -48,11 +52,13 @@ export class FileScan {
   readonly #disk: InputDisk;
   readonly #listing: FileListing;
   readonly #archives: LogArchives;
+  readonly #clock: Clock;
   /** The versions of the files that were inspected last, including those that got no split. */
   #inspected = new Map<string, string>();
   #isFirst = true;
 
-  constructor(disk: InputDisk, listing: FileListing, archives: LogArchives) {
+  constructor(disk: InputDisk, listing: FileListing, archives: LogArchives, clock: Clock) {
+    this.#clock = clock;
     this.#disk = disk;
     this.#listing = listing;
     this.#archives = archives;
@@ -68,27 +74,42 @@ export class FileScan {
     const found = new Set<string>();
     for (let attempt = 1; ; attempt++) {
       const hasSearched = displaced !== undefined;
-      const { changes, isTorn } = await this.#inspectAll(known, listed, hasSearched);
+      const { changes, torn } = await this.#inspectAll(known, listed, hasSearched);
+      const isTorn = torn.length > 0;
+      const searched = new Set(displaced);
       displaced = displacedIn(changes);
       // A listing that was taken during a rotation may be missing a file's new name.
       const next = isTorn || displaced ? await this.#listing.list(known, displaced) : listed;
       if (next === listed || (!isTorn && hasSearched && haveSameFiles(listed, next))) {
         this.#inspected = new Map(listed.values().map(({ name, entry }) => [name, entry.version]));
+        // A copy under an unrelated name is read after all if its log is not truncated.
+        for (const { name, entry, copyOf } of changes.files)
+          if (copyOf.length > 0 && this.#isRecent(entry)) this.#inspected.delete(name);
         return changes;
       }
       for (const { split } of changes.unchanged.values()) found.add(split);
       for (const split of changes.files.flatMap((file) => file.continues)) found.add(split);
-      if (attempt === MAX_ATTEMPTS) return withoutMoving(changes, found, [previous, next]);
+      if (attempt === MAX_ATTEMPTS) {
+        // The listing is older than these rotations, so it may be missing their copies.
+        const late = (displaced ?? []).filter((file) => !searched.has(file) && isLog(file));
+        const logs = late.map(({ name, position }) => position.rotatedFrom ?? name);
+        return withoutMoving(
+          changes,
+          found,
+          [previous, next],
+          [...logs, ...torn.flatMap((file) => file.logs)],
+        );
+      }
       [previous, listed] = [listed, next];
     }
   }
 
-  /** `isTorn` is set if a file was removed or replaced during the inspection. */
+  /** The `torn` files, or their originals, were removed or replaced during the inspection. */
   async #inspectAll(
     known: readonly ScannedFile[],
     listed: Listing,
     isSearching: boolean,
-  ): Promise<{ readonly changes: Changes; readonly isTorn: boolean }> {
+  ): Promise<{ readonly changes: Changes; readonly torn: readonly ListedFile[] }> {
     const unchanged = new Map<string, KnownFile>();
     const loose: KnownFile[] = [];
     for (const file of known) {
@@ -99,13 +120,13 @@ export class FileScan {
     const looseByName = new Map(loose.map((file) => [file.name, file]));
     const index = new PositionIndex(loose.filter((file) => !isEmpty(file)));
     const seen = new Map<string, SeenFile>();
-    let isTorn = false;
+    const torn: ListedFile[] = [];
     for (const file of listed.values()) {
       if (unchanged.has(file.name)) continue;
       if (!isSearching && !looseByName.has(file.name) && this.#isDismissed(file)) continue;
       const inspected = await this.#inspect(file, index, looseByName);
       if (inspected) seen.set(file.name, inspected);
-      isTorn ||= inspected === undefined;
+      if (inspected === undefined) torn.push(file);
     }
     const rotations = new Map<string, string[]>();
     for (const { name, logs } of listed.values())
@@ -114,17 +135,22 @@ export class FileScan {
     const knownLogs = new Set(
       known.flatMap(({ name, position }) => [name, position.rotatedFrom ?? name]),
     );
-    const inspection = { seen, unchanged, loose: looseByName, rotations, knownLogs };
+    const grown = new Set(
+      known
+        .filter(({ position }) => position.isLog)
+        .map(({ name, position }) => position.rotatedFrom ?? name),
+    );
+    const inspection = { seen, unchanged, loose: looseByName, rotations, knownLogs, grown };
     const bySplit = new Map(loose.map((file) => [file.split, file]));
     const files: SeenFile[] = [];
     for (const file of seen.values()) {
       const isInPlace = file.continues.some((split) => isOwn(file, bySplit.get(split)!));
       const copies = isInPlace ? {} : await this.#originals(file, inspection);
-      isTorn ||= copies === undefined;
+      if (copies === undefined) torn.push(file);
       files.push({ ...file, ...(copies ?? { copyOf: file.logs }) });
     }
     const { forgottenAtMs } = this.#archives;
-    return { changes: { unchanged, loose, files, forgottenAtMs }, isTorn };
+    return { changes: { unchanged, loose, files, forgottenAtMs }, torn };
   }
 
   /** Whether a file without a split can be ignored as long as no log has been rotated. */
@@ -132,6 +158,10 @@ export class FileScan {
     return (
       this.#inspected.get(name) === entry.version || (!isSelected && this.#archives.isOld(entry))
     );
+  }
+
+  #isRecent({ changedAtMs = -Infinity }: Entry): boolean {
+    return Math.abs(this.#clock.wallTime() - changedAtMs) < MAX_STALL_MS;
   }
 
   /** Returns `undefined` if the file has vanished, and `null` if it is unrelated and unreadable. */
@@ -143,23 +173,41 @@ export class FileScan {
     const { name, entry, isSelected, logs } = listed;
     const inspect = async (file: InputFile): Promise<SeenFile> => {
       const fingerprint = await Fingerprint.of(file);
-      const continues: string[] = [];
-      for (const { split, position } of index.startsOf(fingerprint)) {
+      const continues: KnownFile[] = [];
+      const related = new Set(logs.flatMap((log) => loose.get(log) ?? []));
+      let isEdited = false;
+      for (const known of index.startsOf(fingerprint)) {
+        const { position } = known;
+        if (position.isLog && position.at >= SUM_BYTES && known.name !== name) related.add(known);
         if (!(await fingerprint.matches(file, position))) continue;
         // Comparing all of a growing log would make each scan read it again.
-        const end = position.tail?.end ?? 0;
-        const isAppended = isSameFile(entry, position) !== false && fingerprint.size > end;
-        if (isAppended || (await matchesBody(file, position))) continues.push(split);
+        const isSame = isSameFile(entry, position);
+        const isAppended = isSame !== false && fingerprint.size > (position.tail?.end ?? 0);
+        const isEqual = position.isLog || isAppended || (await matchesBody(file, position));
+        if (isEqual || isSame) continues.push(known);
+        isEdited ||= !isEqual && isSame === true;
       }
       const isArchive = !isSelected && this.#archives.has(listed, fingerprint);
       const endsWithin = new Map<string, FilePosition>();
-      for (const known of isArchive ? [] : logs.flatMap((log) => loose.get(log) ?? [])) {
+      for (const known of isArchive ? [] : related) {
         const end = !isEmpty(known) && (await fingerprint.endOfShorterCopy(file, known.position));
         if (end) endsWithin.set(known.split, end);
       }
       const { size, isCompressed, start } = fingerprint;
-      const facts = { size, isCompressed, start, isArchive, continues, endsWithin };
-      const mayBeTorn = !isArchive && logs.some((log) => loose.has(log));
+      const splits = continues.map(({ split }) => split);
+      const facts = {
+        size,
+        isCompressed,
+        start,
+        isArchive,
+        isEdited,
+        continues: splits,
+        endsWithin,
+      };
+      const isCopied = (known: KnownFile): boolean =>
+        isLog(known) && !known.position.isRotated && !isOwn(listed, known);
+      const mayBeTorn =
+        !isArchive && (logs.some((log) => loose.has(log)) || continues.some(isCopied));
       const isOpen = mayBeTorn && (await unlessCorrupt(endsInLine(file))) === true;
       return { ...listed, ...facts, endsInLine: isOpen, copyOf: [], backupOf: [] };
     };
@@ -186,7 +234,7 @@ export class FileScan {
     const backupOf: string[] = [];
     // An empty file is no copy yet: it may be a log that was rotated before its first line.
     if (file.size === 0 || file.isArchive) return { copyOf, backupOf };
-    const originals = mayBeCopyOf(file, inspection);
+    const originals = mayBeCopyOf(file, inspection, this.#isRecent(file.entry));
     const rotated = (file.isSelected ? [] : file.logs)
       .flatMap((log) => rotations.get(log) ?? [])
       .filter((name) => shapeOf(name) !== shapeOf(file.name));
@@ -234,9 +282,11 @@ export class FileScan {
 /**
  * Returns the names of a file's possible originals: its namesake in another compression, and its
  * log before the truncation. Any two other files with equal content are two files.
+ *
+ * @param isRecent Whether the file is so new that any growing log may be about to be truncated.
  */
-function mayBeCopyOf(file: SeenFile, inspection: Inspection): ReadonlySet<string> {
-  const { seen, unchanged, knownLogs } = inspection;
+function mayBeCopyOf(file: SeenFile, inspection: Inspection, isRecent: boolean): Set<string> {
+  const { seen, unchanged, knownLogs, grown } = inspection;
   const { name, entry, isSelected, logs } = file;
   const plain = uncompressedName(name);
   const names = new Set(plain === name ? [`${plain}.gz`, `${plain}.zst`] : [plain]);
@@ -248,11 +298,13 @@ function mayBeCopyOf(file: SeenFile, inspection: Inspection): ReadonlySet<string
     const isRotation = knownLogs.has(log) && /0000|\.0/.test(shapeOf(name));
     if (!isEarlier && (!isSelected || isRotation)) names.add(log);
   }
+  for (const log of isRecent && logs.length === 0 && !grown.has(name) ? grown : [])
+    if (shapeOf(log) !== shapeOf(name)) names.add(log);
   return names;
 }
 
 /** Whether a file that starts with a position is the one that was read, and not a later one. */
-function isOwn({ name, entry }: SeenFile, known: KnownFile): boolean {
+function isOwn({ name, entry }: ListedFile, known: KnownFile): boolean {
   return isSameFile(entry, known.position) ?? name === known.name;
 }
 
@@ -286,6 +338,7 @@ function withoutMoving(
   changes: Changes,
   found: ReadonlySet<string>,
   listings: readonly Listing[],
+  rotating: readonly string[],
 ): Changes {
   const isStill = (file: ListedFile): boolean => listings.every((each) => isIn(each, file));
   const restless = [...listings.flatMap((each) => [...each.values()]), ...changes.files].filter(
@@ -293,7 +346,7 @@ function withoutMoving(
   );
   const ids = new Set<string | undefined>(restless.map(({ entry }) => entry.id));
   // The old position of a log is the evidence of its rotation, so all of its files wait.
-  const logs = new Set(restless.flatMap((file) => file.logs));
+  const logs = new Set([...rotating, ...restless.flatMap((file) => file.logs)]);
   const waiting = changes.loose.filter(
     ({ name, position }) => ids.has(position.id) || logs.has(position.rotatedFrom ?? name),
   );

@@ -5,14 +5,21 @@ import type { Batch } from "../../core/sources/batch.ts";
 import { keyGroup } from "../../core/state/key-groups.ts";
 import type { SourceContext } from "../../graph/connector.ts";
 import { foreignPosition } from "../shared/failures.ts";
-import { type FilePosition, Fingerprint, isEmpty, isLog, placeOf } from "./file-identity.ts";
+import {
+  type FilePosition,
+  Fingerprint,
+  isEmpty,
+  isLog,
+  MAX_STALL_MS,
+  placeOf,
+} from "./file-identity.ts";
 import { withoutHoles } from "./file-holes.ts";
 import { FileListing } from "./file-listing.ts";
 import { CHECK_READ_BYTES, checkOrder, type FileOrder } from "./file-order.ts";
 import { type Assignment, planFiles } from "./file-plan.ts";
 import { FileReading } from "./file-reading.ts";
 import { FileScan } from "./file-scan.ts";
-import { warnOfFile } from "./file-warnings.ts";
+import { warnOfAssignment, warnOfFile } from "./file-warnings.ts";
 import type { FilesSourceSettings } from "./files-source.ts";
 import type { InputDisk } from "./input-disk.ts";
 import { type ArchiveList, ARCHIVES_SPLIT, hasFoundFiles, LogArchives } from "./log-archives.ts";
@@ -22,8 +29,6 @@ import { SmallFiles } from "./small-files.ts";
 
 /** The files of a directory that stays missing or replaced for this long count as deleted. */
 const MAX_MISSING_MS = 7 * 24 * 3_600_000;
-/** A compressed file that ends too early is corrupt once it has not been written for this long. */
-const MAX_STALL_MS = 10 * 60_000;
 
 interface TrackedFile {
   readonly split: string;
@@ -120,7 +125,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     this.#listing = new FileListing(this.#disk, settings, wasSingleFile);
     this.#listing.hasFoundFiles = hasFoundFiles(context);
     this.#archives = new LogArchives(this.#disk, this.#listing, clock, context);
-    this.#scanner = new FileScan(this.#disk, this.#listing, this.#archives);
+    this.#scanner = new FileScan(this.#disk, this.#listing, this.#archives, clock);
     this.#isOurs = ({ split }) => subtasks === 1 || keyGroup(familyOf(split), subtasks) === subtask;
     for (const [name, stored] of context.positions) {
       if (name === ARCHIVES_SPLIT || (name === "" && stored === undefined)) continue;
@@ -341,7 +346,11 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
       if (this.#isOurs(file)) queued.push(file);
     }
     if (this.#awaitsLastLines && !this.#settings.follow && queued.length > 0)
-      this.#liveLogs = liveLogs(this.#files.values().filter(isPresent), this.#clock.wallTime());
+      this.#liveLogs = liveLogs(
+        this.#files.values().filter(isPresent),
+        added,
+        this.#clock.wallTime(),
+      );
     for (const file of queued.toSorted((a, b) => this.#compare(a, b))) this.#queue.add(file);
     for (const file of queued) yield await this.#announce(file);
     if (gone.some((file) => isLog(file) && isPresent(file)))
@@ -454,17 +463,21 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     return rank(a) - rank(b) || (rank(a) === 0 ? olderMs : a.name < b.name ? -1 : 1);
   }
 
-  async #update({ known, position, file: seen }: Assignment): Promise<TrackedFile> {
+  async #update(assignment: Assignment): Promise<TrackedFile> {
+    const { known, position, file: seen } = assignment;
     const { name, entry, isCompressed } = seen;
     const file = known
       ? this.#files.get(known.split)!
       : this.#track(this.#newSplit(position.rotatedFrom ?? name), position);
-    if (position.isTorn && !known?.position.isTorn && this.#isOurs(file)) {
-      const problem = "was cut off inside a line by the log's truncation, so that line is left out";
-      warnOfFile({ source: this.#id, name }, `${problem}. Rotate the log by renaming it`);
-    }
+    if (this.#isOurs(file)) warnOfAssignment(this.#id, assignment);
     const { id, createdAtMs, at } = file.position;
-    if (file.name !== name || id !== entry.id || createdAtMs !== entry.createdAtMs || at === 0)
+    if (
+      file.name !== name ||
+      id !== entry.id ||
+      createdAtMs !== entry.createdAtMs ||
+      at === 0 ||
+      seen.isEdited
+    )
       await this.#close(file);
     file.name = name;
     file.position = {

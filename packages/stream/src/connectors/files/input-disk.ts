@@ -16,6 +16,8 @@ export interface Entry {
   readonly version: string;
   /** The wall time of the last modification, if the file system has it. */
   readonly modifiedAtMs?: number;
+  /** The wall time of the last modification, renaming or other change of the status. */
+  readonly changedAtMs?: number;
   /** The wall time of the creation, or of the last modification if that is earlier or all there is. */
   readonly createdAtMs?: number;
   /** The wall time of the creation, with its fraction, if the file system has it. */
@@ -119,7 +121,8 @@ async function statOne(path: string): Promise<Entry> {
   const createdAtMs = Math.min(modifiedAtMs, Number(stats.birthtimeMs) || Infinity);
   const bornAtMs = Number(stats.birthtimeNs) / 1e6 || undefined;
   const isLinked = stats.nlink > 1n;
-  const entry = { kind, id, version, modifiedAtMs, createdAtMs, bornAtMs, isLinked } as const;
+  const times = { modifiedAtMs, changedAtMs: Number(stats.ctimeMs), createdAtMs, bornAtMs };
+  const entry = { kind, id, version, ...times, isLinked } as const;
   return isLink && kind === "file" ? { ...entry, target: await targetOf(path).catch(fail) } : entry;
 }
 

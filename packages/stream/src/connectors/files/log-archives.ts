@@ -2,7 +2,7 @@ import { posix } from "node:path";
 import { type Clock, FileSystemError } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
 import type { SourceContext } from "../../graph/connector.ts";
-import { type FilePosition, Fingerprint } from "./file-identity.ts";
+import { type FilePosition, Fingerprint, isSameFile } from "./file-identity.ts";
 import type { FileListing, ListedFile } from "./file-listing.ts";
 import { type Entry, type InputDisk, withFile } from "./input-disk.ts";
 import { isLogName } from "./log-names.ts";
@@ -77,7 +77,8 @@ export class LogArchives {
     for (const file of listed.values()) {
       const { name, logs, isSelected } = file;
       if (isSelected && isLogName(name)) this.#add(name, []);
-      if (isSelected || logs.length === 0 || this.#wasListed(file)) continue;
+      if (isSelected || logs.length === 0 || this.#wasListed(file) || this.#wasLog(file, listed))
+        continue;
       const fingerprint = await withFile(this.#disk, this.#listing.path(name), (opened) =>
         Fingerprint.of(opened),
       ).catch((error: unknown) => {
@@ -129,6 +130,16 @@ export class LogArchives {
       if (!LISTED_BY_0_3.test(name))
         return LISTED_BY_0_2.test(name) && Boolean(this.#stored ?? archives);
       return !name.includes("__") && Boolean(this.#stored ?? hasDatedArchives);
+    });
+  }
+
+  /** Whether a file was written after an earlier version last saw its log, which is replaced now. */
+  #wasLog({ entry, logs }: ListedFile, listed: ReadonlyMap<string, ListedFile>): boolean {
+    return logs.some((log) => {
+      const position = Object(this.#context.positions.get(log)) as FilePosition;
+      const successor = listed.get(log)?.entry;
+      const isReplaced = !successor || isSameFile(successor, position) === false;
+      return isReplaced && (entry.modifiedAtMs ?? -Infinity) >= (position.createdAtMs ?? Infinity);
     });
   }
 

@@ -1,11 +1,22 @@
 import { posix } from "node:path";
 import { uncompressedName } from "@quorate/records/internal";
-import { type FilePosition, isEmpty, isLog, isSameFile, type KnownFile } from "./file-identity.ts";
+import {
+  type FilePosition,
+  isEmpty,
+  isLog,
+  isSameFile,
+  type KnownFile,
+  MAX_STALL_MS,
+} from "./file-identity.ts";
 import type { Assignment, Changes, SeenFile } from "./file-plan.ts";
 import { isLogName, isNumbered, isOtherInstance, shapeOf } from "./log-names.ts";
 
 /** A log that has not been written for this long is finished. */
 const MAX_PAUSE_MS = 24 * 3_600_000;
+/** A writer may pause for this many times as long as it has taken to write its file. */
+const PAUSE_FACTOR = 10;
+/** The size of every common write buffer is a multiple of this. */
+const BLOCK_BYTES = 1_024;
 
 /** The rotations that one scan shows, by the names of the logs. Does no I/O. */
 export class Rotations {
@@ -143,17 +154,26 @@ export class Rotations {
 }
 
 /**
- * Returns the splits to which a writer may still append: logs that were written within a day, have
- * not been rotated, and have no successor with a later date in its name.
+ * Returns the splits to which a writer may still append: logs that have not paused for too long,
+ * have not been rotated, and have no successor with a later date in its name.
+ *
+ * @param assigned The files that are about to be read, by name.
  */
-export function liveLogs(files: Iterable<KnownFile>, nowMs: number): ReadonlySet<string> {
+export function liveLogs(
+  files: Iterable<KnownFile>,
+  assigned: ReadonlyMap<string, Assignment>,
+  nowMs: number,
+): ReadonlySet<string> {
   const live = new Set<string>();
   const logs = [...files].filter((file) => isLog(file) && !file.position.isRotated);
   for (const [shape, series] of Map.groupBy(logs, ({ name }) => shapeOf(name))) {
     let nextAtMs = -Infinity;
-    for (const { split, position } of series.toSorted((a, b) => (a.name < b.name ? 1 : -1))) {
+    for (const { split, name, position } of series.toSorted((a, b) => (a.name < b.name ? 1 : -1))) {
       const { modifiedAtMs = nowMs, createdAtMs = nowMs } = position;
-      if (modifiedAtMs > Math.max(nextAtMs, nowMs - MAX_PAUSE_MS)) live.add(split);
+      const isBuffered = (assigned.get(name)?.file.size ?? 0) % BLOCK_BYTES === 0;
+      const writingMs = position.isLog || isBuffered ? Infinity : modifiedAtMs - createdAtMs;
+      const pauseMs = Math.min(MAX_PAUSE_MS, Math.max(MAX_STALL_MS, PAUSE_FACTOR * writingMs));
+      if (modifiedAtMs > Math.max(nextAtMs, nowMs - pauseMs)) live.add(split);
       if (shape.includes("0000")) nextAtMs = Math.max(nextAtMs, createdAtMs);
     }
   }

@@ -115,14 +115,90 @@ it.each(["a\nb", "b"])("the unread last line of a deleted log %j is reported", a
   expect(String(warnings.mock.lastCall?.[0])).toContain("job.log is gone before its last line");
 });
 
-it("the last line of a log is read once the log has not changed for a day", async () => {
+it.each([
+  ["was written in a moment", 0, "b", 10],
+  ["took half an hour to write", 30, "b", 300],
+  ["took a week to write", 7 * 1_440, "b", 1_440],
+  ["ends with a full buffer", 0, "b".repeat(1_022), 1_440],
+])("the last line of a log that %s is read after a pause", async (_, writing, line, pause) => {
   const runs = new Runs({});
-  runs.disk.write("job.log", "a\nb");
-  for (const expected of [["a"], ["a", "b"]]) {
-    runs.disk.pass(13 * 3_600_000);
+  runs.disk.write("job.log", "a\n");
+  runs.disk.pass(writing * 60_000);
+  runs.disk.append("job.log", line);
+  for (const expected of [["a"], ["a", line]]) {
+    runs.disk.pass(0.6 * pause * 60_000);
     await runs.run({});
     expect(runs.committed).toEqual(expected);
   }
+});
+
+it.each([
+  ["after", ["o.csv", "o-2026-05-01.csv"], ["a", "a", "b"], 0],
+  ["before", ["o-2026-05-01.csv", "o.csv"], ["a", "b"], 1],
+])(
+  "a dated file with an export's text, written %s that is replaced, is not skipped silently",
+  async (_, names, expected, reports) => {
+    using warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    const runs = new Runs({});
+    runs.disk.write("o.csv", "a\n");
+    await runs.run({});
+    for (const name of names) runs.disk.write(name, name === "o.csv" ? "b\n" : "a\n");
+    await runs.run({});
+    expect(runs.committed).toEqual(expected);
+    expect(warnings).toHaveBeenCalledTimes(reports);
+  },
+);
+
+it("an edit in the middle of a file is reported, and repeats no line, even after compression", async () => {
+  using warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  const runs = new Runs({});
+  const text = (middle: string): string => `${noise(600)}${middle}\n${noise(600)}`;
+  for (const middle of ["typo", "type"]) {
+    runs.disk.write("a.txt", text(middle));
+    await runs.run({});
+  }
+  runs.disk.write("a.txt.gz", gzipSync(text("type")));
+  runs.disk.remove("a.txt");
+  await runs.run({});
+  expect(runs.committed).toHaveLength(1_201);
+  expect(String(warnings.mock.lastCall?.[0])).toContain("a.txt was edited");
+});
+
+it("a file that repeats the start of a growing log is read if that log is not truncated", async () => {
+  const runs = new Runs({});
+  const { disk } = runs;
+  for (const text of ["a\n", "a\nb\n"]) {
+    disk.write("app.log", text);
+    await runs.run({});
+  }
+  disk.write("other.log", "a\n");
+  await runs.run({});
+  expect(runs.committed).toEqual(["a", "b"]);
+  let polls = 0;
+  await runs.run({ onPoll: () => (disk.pass(240_000), ++polls < 5) });
+  expect(runs.committed).toEqual(["a", "b", "a"]);
+});
+
+it("a log that is copied to the same name again and again loses and repeats no line", async () => {
+  const runs = new Runs({});
+  const { disk } = runs;
+  disk.write("app.log", "a\n");
+  for (const [last, first] of ["bc", "de"]) {
+    await runs.run({});
+    disk.write("app.old", `${disk.bytesOf("app.log")}${last}\n`);
+    disk.write("app.log", `${first}\n`);
+  }
+  await runs.run({});
+  expect(runs.committed).toEqual([..."abcde"]);
+});
+
+it("a first run accepts an empty drop folder whose files were moved to a dated archive", async () => {
+  using _ = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  const runs = new Runs({});
+  runs.disk.write("orders.csv", "a\n");
+  runs.disk.rename("orders.csv", "2026/05/01/orders.csv");
+  await runs.run({});
+  expect(runs.committed).toEqual([]);
 });
 
 it("half a line of a file that was seen to grow is no record, whatever its name", async () => {
@@ -303,7 +379,7 @@ it("after an archive that 0.3.0 has read, an equal one with the next number is r
   const runs = new Runs({});
   runs.disk.write("job.1.log.gz", gzipSync("a\n"));
   await runs.run({});
-  runs.omit("isCompressed");
+  runs.storeAsRelease();
   runs.disk.remove("job.1.log.gz");
   runs.disk.write("job.2.log.gz", gzipSync("a\n"));
   await runs.run({});

@@ -6,6 +6,8 @@ const day = (count: number): string => new Date(1.78e12 + count * 864e5).toISOSt
 const digits = (count: number): string => day(count).replaceAll("-", "");
 
 /** The name of a rotated file, by its log's stem and the number of its rotation or its age. */
+type Naming = (stem: string, count: number, age: number) => string;
+
 const NAMES = {
   numbered: (stem, _, age) => `${stem}.log.${age}`,
   "numbered inside": (stem, _, age) => `${stem}.${age}.log`,
@@ -15,8 +17,22 @@ const NAMES = {
   lumberjack: (stem, count) => `${stem}-${day(count)}T12-00-00.000.log`,
   pm2: (stem, count) => `${stem}__${day(count)}_00-00-00.log`,
   "rotating-file-stream": (stem, count) => `${digits(count)}-0000-01-${stem}.log`,
-  unrelated: (stem, count) => `${"x".repeat(count)}${stem.toUpperCase()}.txt`,
-} satisfies Record<string, (stem: string, count: number, age: number) => string>;
+} satisfies Record<string, Naming>;
+
+/** Generates names that no rule relates to their log, such as `app-bJan.log` and `x.app.old`. */
+function arbitraryNaming(random: Random): Naming {
+  const word = (): string => pick(random, ["", "", ".", "-", "_", " ", "x", "Jan", ".old", "01"]);
+  const [first, second, third] = [word().replace(/^[._]/, ""), word(), word()];
+  const extension = pick(random, ["", ".log", ".txt", ".old"]);
+  const isStemFirst = pick(random, [true, false]);
+  return (stem, count) => {
+    const label = count
+      .toString(26)
+      .replaceAll(/./g, (digit) => String.fromCharCode(65 + parseInt(digit, 26)));
+    const [left, right] = isStemFirst ? [stem, label] : [label, stem];
+    return first + left + second + right + third + extension;
+  };
+}
 
 const BANNERS = ["", "", "started\n", `${"a long header,".repeat(8)}\n`];
 
@@ -38,6 +54,7 @@ export class RotatingLog {
   readonly #disk: SimulatedDisk;
   readonly #random: Random;
   readonly #stem: string;
+  readonly #naming: Naming;
   readonly #hasBackups: boolean;
   readonly #rotated: Rotated[] = [];
   /** The remaining steps of a rotation. The reader may run between any two. */
@@ -51,6 +68,11 @@ export class RotatingLog {
   #hasLines = false;
   #wasSeen = false;
   #isUntraceable = false;
+  /** Whether the last run has read the current file to a line end. */
+  #wasWhole = false;
+  /** Whether the source has seen the current file grow after that. */
+  #hasGrown = false;
+  #wasCut = false;
 
   constructor(disk: SimulatedDisk, random: Random, stem: string, hasBackups: boolean) {
     this.#hasBackups = hasBackups;
@@ -58,19 +80,20 @@ export class RotatingLog {
     this.#random = random;
     this.#stem = stem;
     this.name = `${stem}.log`;
-    const names = pick(random, Object.keys(NAMES) as (keyof typeof NAMES)[]);
+    const isArbitrary = pick(random, [true, false, false]);
+    this.#naming = isArbitrary ? arbitraryNaming(random) : pick(random, Object.values(NAMES));
     const method = pick(random, ["rename", "rename", "copy", "compress", "drop"]);
     this.habits = {
-      names,
-      // A copy under an unrelated name cannot be told from a second file with equal content.
-      method: names === "unrelated" && method !== "drop" ? "rename" : method,
-      directory: names === "unrelated" ? "" : pick(random, ["", "", "old/"]),
-      compresses: names !== "unrelated" && pick(random, [true, false]),
+      isArbitrary,
+      firstName: this.#naming(stem, 1, 1),
+      method,
+      directory: pick(random, ["", "", "old/"]),
+      compresses: pick(random, [true, false]),
       banner: pick(random, BANNERS),
       /** Whether the writer continues at its old offset after a truncation. */
       isSparse: method === "copy" && pick(random, [true, false, false]),
       /** Whether every line has the same text. */
-      repeats: method === "rename" && names !== "unrelated" && pick(random, [true, false, false]),
+      repeats: method === "rename" && !isArbitrary && pick(random, [true, false, false]),
       padding: ".".repeat(pick(random, [0, 0, 1_500])),
     };
   }
@@ -103,10 +126,22 @@ export class RotatingLog {
   /** Records that all complete lines have been committed. */
   wasRead(): void {
     if (this.isRotating) return;
+    this.#hasGrown ||= this.#wasWhole && this.written.length > this.#readLines;
     this.#isKnown = this.#hasLines;
+    this.#wasWhole = this.#isKnown && this.#unflushed === "";
     this.#wasSeen = this.#disk.has(this.name);
     this.#readLines = this.written.length;
     for (const file of this.#rotated) file.isRead = !file.isOnlyBanner;
+  }
+
+  /** Whether the positions of 0.3.0 suffice. They record no cut line, and no list of all archives. */
+  get canUpgrade(): boolean {
+    return !this.isRotating && !this.#wasCut && !this.habits.repeats;
+  }
+
+  /** Records that the positions no longer show which files have grown. */
+  wasUpgraded(): void {
+    this.#hasGrown = this.#wasWhole = false;
   }
 
   get #line(): string {
@@ -140,22 +175,23 @@ export class RotatingLog {
   }
 
   #nameOf(count: number, age: number): string {
-    return this.habits.directory + NAMES[this.habits.names](this.#stem, count, age);
+    return this.habits.directory + this.#naming(this.#stem, count, age);
   }
 
   #rotate(): void {
     const disk = this.#disk;
-    const { names, method, banner } = this.habits;
+    const { isArbitrary, method, banner } = this.habits;
     if (!disk.has(this.name)) return;
     // A selected copy of a log that no run has seen is a second file with equal content.
     if (method !== "rename" && !this.#wasSeen) return;
     // The unread rest of a deleted file is lost, and so is an unknown file under an unrelated name.
     if (method === "drop" && (!this.#isKnown || this.#lines > this.#readLines)) return;
-    if (names === "unrelated" && !this.#isKnown) return;
+    if (isArbitrary && !this.#isKnown) return;
     // A log can be truncated inside a line, which is then left out. A run must have seen the log.
     const isCut = method === "copy" && banner === "" && this.#isKnown && this.#unflushed.length > 1;
     const rest = isCut ? this.#unflushed : "";
     if (isCut) this.#unflushed = "";
+    this.#wasCut ||= isCut;
     this.#flush();
     const count = ++this.#rotations;
     const shifts = this.#rotated.map((file) => () => {
@@ -183,7 +219,9 @@ export class RotatingLog {
     else if (method !== "copy" && (this.#isUntraceable || pick(this.#random, [true, false])))
       steps.push(() => disk.write(this.name, banner));
     this.#steps = [...shifts, ...steps];
-    this.#isKnown = this.#hasLines = false;
+    // Until the truncation, a copy under an unrelated name looks like a second finished file.
+    if (isArbitrary && method !== "rename" && !this.#hasGrown) while (this.isRotating) this.step();
+    this.#isKnown = this.#hasLines = this.#wasWhole = this.#hasGrown = false;
     this.#wasSeen &&= method === "copy";
   }
 

@@ -6,6 +6,7 @@ interface Inode {
   readonly number: number;
   readonly createdAtMs: number;
   modifiedAtMs: number;
+  changedAtMs: number;
   bytes: Buffer;
 }
 
@@ -51,7 +52,7 @@ export class SimulatedDisk implements InputDisk {
   write(name: string, bytes: string | Buffer): void {
     const file = this.#files.get(name) ?? this.#create(name);
     file.bytes = Buffer.from(bytes);
-    file.modifiedAtMs = ++this.#nowMs;
+    file.modifiedAtMs = file.changedAtMs = ++this.#nowMs;
   }
 
   append(name: string, text: string): void {
@@ -60,6 +61,7 @@ export class SimulatedDisk implements InputDisk {
 
   rename(from: string, to: string): void {
     this.#addDirectories(to);
+    this.#files.get(from)!.changedAtMs = ++this.#nowMs;
     this.#files.set(to, this.#files.get(from)!);
     this.#files.delete(from);
   }
@@ -104,13 +106,14 @@ export class SimulatedDisk implements InputDisk {
       const target = this.#links.get(name);
       const file = this.#files.get(target ?? name);
       if (!file) return undefined;
-      const { number, bytes, createdAtMs, modifiedAtMs } = file;
+      const { number, bytes, createdAtMs, modifiedAtMs, changedAtMs } = file;
       const version = `${number}:${bytes.length}:${modifiedAtMs}`;
       const isLinked = [...this.#files.values()].filter((each) => each === file).length > 1;
       const times = {
         createdAtMs: Math.min(createdAtMs, modifiedAtMs),
         bornAtMs: createdAtMs,
         modifiedAtMs,
+        changedAtMs,
       };
       return { kind: "file", id: `${number}`, version, ...times, isLinked, target };
     });
@@ -138,7 +141,13 @@ export class SimulatedDisk implements InputDisk {
     const used = new Set([...this.#files.values()].map(({ number }) => number));
     let number = 0;
     while (used.has(number)) number++;
-    const file = { number, createdAtMs: ++this.#nowMs, modifiedAtMs: 0, bytes: Buffer.alloc(0) };
+    const file = {
+      number,
+      createdAtMs: ++this.#nowMs,
+      modifiedAtMs: 0,
+      changedAtMs: 0,
+      bytes: Buffer.alloc(0),
+    };
     this.#addDirectories(name);
     this.#files.set(name, file);
     return file;

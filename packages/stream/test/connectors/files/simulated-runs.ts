@@ -14,6 +14,11 @@ export const SELECTIONS = {
   names: { matches: (name: string) => name === "app.log" || name === "db.log" },
 };
 
+const NEWER_FIELDS = [
+  ...["name", "id", "version", "bornAtMs", "modifiedAtMs", "isCompressed", "body"],
+  ...["isLog", "hasOpenLine", "isSingleFile", "hasFoundFiles", "forgottenAtMs"],
+];
+
 /** A source on a simulated disk, with the positions and the output of its last checkpoint. */
 export class Runs {
   readonly disk = new SimulatedDisk();
@@ -58,10 +63,15 @@ export class Runs {
     }
   }
 
-  /** Removes a field from all positions, as if an earlier version had stored them. */
-  omit(field: keyof FilePosition): void {
-    for (const position of this.#positions.values())
-      Reflect.deleteProperty(Object(position), field);
+  /** Converts the positions to those of 0.3.0, whose splits had the present names of their files. */
+  storeAsRelease(): void {
+    const stored = [...this.#positions];
+    this.#positions.clear();
+    for (const [split, position] of stored) {
+      const { name = split } = Object(position) as FilePosition;
+      for (const field of NEWER_FIELDS) Reflect.deleteProperty(Object(position), field);
+      this.#positions.set(name, position);
+    }
   }
 
   #commit({ split = "", records, ...batch }: Batch<string>, isCut: boolean): void {
@@ -94,6 +104,7 @@ export async function simulateLogs(seed: number): Promise<void> {
     compare(read, written, title.replaceAll(/\.{9,}/g, "..."));
     for (const log of logs) log.wasRead();
   };
+  const upgradeRound = integerBetween(random, 0, 36);
   await runs.run({});
   for (let round = 0; round < 12; round++) {
     for (let left = integerBetween(random, 0, 12); left > 0; left--) step();
@@ -103,6 +114,10 @@ export async function simulateLogs(seed: number): Promise<void> {
     if (kind === "end") {
       await runs.run({ subtasks });
       if (!logs.some((log) => log.isHidden)) check();
+      if (round === upgradeRound && logs.every((log) => log.canUpgrade)) {
+        runs.storeAsRelease();
+        for (const log of logs) log.wasUpgraded();
+      }
     } else if (kind === "crash") {
       await runs.run({ subtasks, batches: integerBetween(random, 1, 6) });
     } else {
