@@ -13,21 +13,31 @@ export function isHiddenFileName(name: string): boolean {
   return name.startsWith(".") || (name.startsWith("_") && !name.includes("="));
 }
 
+/** One name of a file. */
+export interface Link {
+  readonly path: string;
+  /** An ID that all names of the file share. */
+  readonly id: string;
+  readonly isSymbolic: boolean;
+  /** Of two names of the same kind, the one with the higher rank is read. @default 0 */
+  readonly rank?: number;
+}
+
 /**
- * Returns the files that are read, so that links to one file count once. Of several names, the
- * first hard link is preferred, and then the first symbolic link.
- *
- * @param resolve Returns an ID that all names of a file share, and whether a name is a symbolic link.
+ * Returns the names that are read, so that links to one file count once. Hard links are preferred
+ * to symbolic ones. The choice does not depend on the order in which a directory was searched.
  */
-export function withoutRepeatedLinks<F>(
-  files: readonly F[],
-  resolve: (file: F) => { readonly id: string; readonly isLink: boolean },
-): F[] {
-  const resolved = files.map((file) => ({ file, ...resolve(file) }));
-  const preferred = new Map<string, F>();
-  for (const { file, id } of resolved.toSorted((a, b) => Number(a.isLink) - Number(b.isLink)))
-    preferred.getOrInsert(id, file);
-  return resolved.filter(({ file, id }) => preferred.get(id) === file).map(({ file }) => file);
+export function withoutRepeatedLinks<L extends Link>(links: readonly L[]): L[] {
+  const compare = (a: L, b: L): number =>
+    Number(a.isSymbolic) - Number(b.isSymbolic) ||
+    (b.rank ?? 0) - (a.rank ?? 0) ||
+    (a.path < b.path ? -1 : 1);
+  const preferred = new Map<string, L>();
+  for (const link of links) {
+    const other = preferred.get(link.id);
+    if (!other || compare(link, other) < 0) preferred.set(link.id, link);
+  }
+  return links.filter((link) => preferred.get(link.id) === link);
 }
 
 /** Returns the name that decompressing a file gives it, which is `name` for any other file. */

@@ -159,11 +159,12 @@ class FileSearch {
       .map((path) => this.#realPath(path))
       .filter((path) => !isWithin(real, path));
     this.#enter(directory);
-    this.files = withoutRepeatedLinks([...this.#found], ([entry, path]) => {
+    const links = [...this.#found].map(([entry, path]) => {
       const realPath = this.#realPath(path);
       const id = disk.hardLinkId?.(path) ?? realPath;
-      return { id, isLink: normalize(realPath) !== normalize(entry) };
-    }).map(([, path]) => path);
+      return { path, id, isSymbolic: normalize(realPath) !== normalize(entry) };
+    });
+    this.files = withoutRepeatedLinks(links).map(({ path }) => path);
   }
 
   #enter(directory: string): void {

@@ -1,5 +1,5 @@
 import { basename, dirname, isAbsolute, posix, relative, resolve, sep } from "node:path";
-import { isHiddenFileName, withoutRepeatedLinks } from "@quorate/records/internal";
+import { isHiddenFileName, type Link, withoutRepeatedLinks } from "@quorate/records/internal";
 import { FileSystemError } from "@quorate/runtime";
 import { StreamError } from "../../base/stream-error.ts";
 import { isLog, type KnownFile } from "./file-identity.ts";
@@ -243,26 +243,19 @@ export class FileListing {
     files: readonly ListedFile[],
     known: ReadonlySet<string>,
   ): Promise<readonly ListedFile[]> {
-    const isLink = ({ entry }: ListedFile): boolean =>
-      entry.target !== undefined || entry.isLinked === true;
-    const candidates: ListedFile[] = [];
-    for (const file of files) {
+    const linked = files.filter(({ entry }) => entry.target !== undefined || entry.isLinked);
+    const links: Link[] = [];
+    for (const file of linked.length > 0 ? files : []) {
       const { name, entry } = file;
-      // A target that is being rotated may be missing from the listing.
       const target = entry.target && posix.join(posix.dirname(name), entry.target);
-      if (target ? file.isSelected && !(await this.isWanted(target)) : isLink(file))
-        candidates.push(file);
+      if (!file.isSelected && (target || !entry.isLinked)) continue;
+      // A target that is being rotated may be missing from the listing.
+      if (target && (await this.isWanted(target))) continue;
+      const rank = 2 * Number(file.isSelected) + Number(known.has(name));
+      links.push({ path: name, id: entry.id, isSymbolic: target !== undefined, rank });
     }
-    const rank = (file: ListedFile): number =>
-      2 * Number(file.isSelected) + Number(known.has(file.name));
-    const distinct = new Set(
-      withoutRepeatedLinks(
-        candidates.toSorted((a, b) => rank(b) - rank(a)),
-        ({ entry }) => ({ id: entry.id, isLink: entry.target !== undefined }),
-      ),
-    );
-    const skipped = files.filter((file) => isLink(file) && !distinct.has(file));
-    this.#skippedLinks = new Set(skipped.map(({ name }) => name));
+    const distinct = new Set(withoutRepeatedLinks(links).map(({ path }) => path));
+    this.#skippedLinks = new Set(linked.map(({ name }) => name)).difference(distinct);
     return files.filter(({ name }) => !this.#skippedLinks.has(name));
   }
 

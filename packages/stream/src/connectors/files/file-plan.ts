@@ -59,7 +59,7 @@ export interface Assignment {
   readonly position: FilePosition;
   readonly known?: KnownFile | undefined;
   /** Whether the file may also be a new export that repeats the known file. */
-  readonly isInDoubt?: boolean;
+  readonly isInDoubt?: boolean | undefined;
 }
 
 export interface Plan {

@@ -32,8 +32,9 @@ export interface FilesSourceOptions<T> {
   /**
    * Whether to read subdirectories, except those with hidden names.
    *
-   * @default only partitions such as `day=2026-03-02`. If the first files that the source finds
-   * are all in subdirectories such as `2026/03/02`, it fails with `invalid-option`.
+   * @default only partitions such as `day=2026-03-02`. If the source has never found a file, and
+   * files were written directly into subdirectories such as `2026/03/02`, it fails with
+   * `invalid-option`.
    */
   readonly recursive?: boolean;
   /**
@@ -49,9 +50,10 @@ export interface FilesSourceOptions<T> {
    *
    * @default Without stored checkpoints, the line is read at once. With them, the line of a log
    * (a file that is named like `app.log` or was seen to grow) waits until the log is rotated, has a
-   * successor with a later date, or has not changed for a day. That of any other file is read once
-   * the file has not changed for `settledAfterMs`. If it then grows, the source warns and reads the
-   * whole line again.
+   * successor with a later date, or has paused for ten times as long as it took to write. That is at
+   * least 10 minutes and at most a day, which a log gets if it was seen to grow or ends at a
+   * multiple of 1 KiB. The line of any other file is read once the file has not changed for
+   * `settledAfterMs`. If it then grows, the source warns and reads the whole line again.
    */
   readonly lastLine?: "read" | "wait";
   /** Interval between checks for new and grown files with `follow`, in ms. @default 1000 */
@@ -120,15 +122,17 @@ const DEPENDENCY_RULES: OptionRules<FilesSourceDependencies> = {
 
 /**
  * Reads the files of a directory. Each file is a split, which has the file's first name (that of
- * its log, if it is not selected), and a number such as `#2` if an earlier file still has a split of that name. Files are assigned to
- * subtasks by name, and a log stays with its rotated files. With `follow`, the first subtask reads
- * all files. A subtask reads in name order, or by lowest watermark if the source has event time.
+ * its log, if it is not selected), and a number such as `#2` if an earlier file still has a split
+ * of that name. Files are assigned to subtasks by name, and a log stays with its rotated files.
+ * With `follow`, the first subtask reads all files. A subtask reads in name order, or by lowest
+ * watermark if the source has event time.
  *
  * A file retains its position under any name, for as long as it starts with the bytes that were
  * read. If it no longer does, or is gone, a file that starts with them continues the position if it
- * has the same name, or a name that a rotation gives it. Any other selected file is read from its
- * start, also one that was edited. A compressed file is decompressed from its start each time
- * reading resumes in it.
+ * has the same name or one with added numbers, or if it is the copy of a truncated or compressed
+ * log. Any other selected file is read from its start. So is an edited one, unless the first and
+ * the last 4 KiB of the read bytes are still in their places. A compressed file is decompressed
+ * from its start each time reading resumes in it.
  *
  * If a file is removed before it was read to its end, the source fails with `position-lost`. If
  * `directory` does not exist, it fails with `invalid-option`.

@@ -185,11 +185,11 @@ it("a log that is copied to the same name again and again loses and repeats no l
   disk.write("app.log", "a\n");
   for (const [last, first] of ["bc", "de"]) {
     await runs.run({});
-    disk.write("app.old", `${disk.bytesOf("app.log")}${last}\n`);
+    disk.write("app.old", `${disk.bytesOf("app.log").toString()}${last}\n`);
     disk.write("app.log", `${first}\n`);
   }
   await runs.run({});
-  expect(runs.committed).toEqual([..."abcde"]);
+  expect(runs.committed).toEqual(["a", "b", "c", "d", "e"]);
 });
 
 it("a first run accepts an empty drop folder whose files were moved to a dated archive", async () => {

@@ -14,10 +14,10 @@ export const SELECTIONS = {
   names: { matches: (name: string) => name === "app.log" || name === "db.log" },
 };
 
-const NEWER_FIELDS = [
-  ...["name", "id", "version", "bornAtMs", "modifiedAtMs", "isCompressed", "body"],
-  ...["isLog", "hasOpenLine", "isSingleFile", "hasFoundFiles", "forgottenAtMs"],
-];
+const NEWER_FIELDS = (
+  "name id version bornAtMs modifiedAtMs isCompressed body isLog hasOpenLine " +
+  "isSingleFile hasFoundFiles forgottenAtMs"
+).split(" ");
 
 /** A source on a simulated disk, with the positions and the output of its last checkpoint. */
 export class Runs {
