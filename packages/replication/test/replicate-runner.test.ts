@@ -1,3 +1,4 @@
+import { pause } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { expect, test } from "vitest";
 import { toProgram } from "../src/replicate/definition/definition.ts";
@@ -12,7 +13,7 @@ import { Waiters } from "../src/waiters.ts";
 const MAX_COMMAND_BYTES = 4_096;
 
 /** One replica, on a log whose proposals end with the given outcomes, and are committed after those. */
-function createRunner(outcomes = []) {
+function createRunner(outcomes = [], commitMs = 0) {
   const clock = new VirtualClock();
   const program = toProgram({
     state: {},
@@ -26,6 +27,7 @@ function createRunner(outcomes = []) {
   const propose = async (command) => {
     if (command.length > MAX_COMMAND_BYTES) return { kind: "rejected", reason: "too-large" };
     if (outcomes.length > 0) return { kind: outcomes.shift() };
+    if (commitMs > 0) await pause(clock, commitMs);
     apply(command);
     return { kind: "committed", index: machine.index };
   };
@@ -40,7 +42,12 @@ function createRunner(outcomes = []) {
     maxCommandBytes: MAX_COMMAND_BYTES,
     log: { machine, propose, status: () => ({ nodeId: "me", leader: "me" }) },
     slowCalls: { run: (submissions, runRound) => runRound(submissions), takeRequest() {} },
-    readiness: { isReady: true, until: (...given) => waiters.until(...given), stop },
+    readiness: {
+      isReady: true,
+      until: (...given) => waiters.until(...given),
+      notify: () => waiters.notify(),
+      stop,
+    },
   };
   const runner = new Runner({ ...parts, writer: new EntryWriter(parts) });
   let sequence = 0;
@@ -49,7 +56,14 @@ function createRunner(outcomes = []) {
     const submission = new Submission({ kind: "batch", ...header, calls: [["store", [length]]] });
     return clock.until(runner.run(submission, { timeoutMs, mayBeSlow: false }));
   };
-  return { machine, store };
+  /** Resolves to the time at which the batch is applied. */
+  const send = async (caller, count) => {
+    const calls = Array.from({ length: count }, () => ["store", [1]]);
+    const batch = { kind: "batch", caller, sequence: ++sequence, version: 1, timeMs: 0, calls };
+    await runner.run(new Submission(batch), { timeoutMs: 10_000, mayBeSlow: false });
+    return clock.now();
+  };
+  return { machine, store, send, clock };
 }
 
 test("a round of any size is applied whole", async () => {
@@ -70,4 +84,17 @@ test.each([
 
 test("a batch whose time ends between two proposals is unknown", async () => {
   expect(await createRunner(["unknown"]).store(1, 5)).toBe("unknown");
+});
+
+test.each([
+  ["waits for the next batch of a busy node", "node", 8, 1, [9, 9]],
+  ["waits for no longer than the last round took", "node", 8, 100, [12, 108]],
+  ["does not wait for a node with few calls", "node", 7, 1, [8, 12]],
+  ["does not wait for a client", "client/1", 8, 1, [8, 12]],
+])("a round %s", async (_, caller, count, gapMs, appliedAtMs) => {
+  const { send, clock } = createRunner([], 4);
+  const again = send(caller, count)
+    .then(() => pause(clock, gapMs))
+    .then(() => send(caller, 1));
+  expect(await clock.until(Promise.all([send("other", 1), again]))).toEqual(appliedAtMs);
 });

@@ -6,9 +6,10 @@ import { freePort } from "@quorate/servers";
 import { ended } from "../cluster/process-cluster.ts";
 import { listenFor, type OrderLoad, orderWork, type shop } from "./order-work.ts";
 
-/** Only the leader runs the load. */
 export interface NodeRequest {
   readonly load?: OrderLoad;
+  /** Whether followers run the load too. */
+  readonly isForAll?: true;
   readonly operations: number;
 }
 
@@ -53,6 +54,13 @@ export class OrderCluster {
     let replies: NodeReply[];
     do replies = await this.#askAll({ load, operations });
     while (!replies.some(({ isLeader }) => isLeader));
+  }
+
+  /** Divides the callers and the operations among the nodes. */
+  async runOnAll(load: OrderLoad, operations: number): Promise<void> {
+    const share = (count: number): number => Math.ceil(count / this.#nodes.length);
+    const each = { ...load, callers: share(load.callers) };
+    await this.#askAll({ load: each, operations: share(operations), isForAll: true });
   }
 
   /** The sum over the four processes, once every node has applied all actions. */

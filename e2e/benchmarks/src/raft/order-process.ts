@@ -13,9 +13,9 @@ const caller = {
   onChange: (listener: () => void) => node.onChange(listener, { eachAction: true }),
 };
 
-async function serve({ load, operations }: NodeRequest): Promise<void> {
+async function serve({ load, operations, isForAll }: NodeRequest): Promise<void> {
   const { isLeader } = node.status();
-  if (load && isLeader) {
+  if (load && (isLeader || isForAll)) {
     const stopListening = listenFor(caller, load);
     await orderWork(caller, load)(operations);
     stopListening();

@@ -12,6 +12,7 @@ interface Order {
 
 interface State {
   readonly orders: Map<string, Order>;
+  visits: number;
 }
 
 interface Receipt {
@@ -21,7 +22,7 @@ interface Receipt {
 
 interface Shop {
   readonly state: State;
-  readonly actions: { place(state: State, order: Order): Receipt };
+  readonly actions: { place(state: State, order: Order): Receipt; visit(state: State): number };
   readonly queries: { find(state: State, id: string): Order | undefined };
 }
 
@@ -41,12 +42,13 @@ export interface OrderLoad {
 }
 
 export const shop: Shop = {
-  state: { orders: new Map() },
+  state: { orders: new Map(), visits: 0 },
   actions: {
     place(state, order) {
       state.orders.set(order.id, order);
       return { id: order.id, total: totalOf(order) };
     },
+    visit: (state) => ++state.visits,
   },
   queries: { find: (state, id) => state.orders.get(id) },
 };

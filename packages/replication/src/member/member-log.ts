@@ -1,7 +1,7 @@
 import type { Clock } from "@quorate/runtime";
 import { Listeners } from "@quorate/runtime/internal";
 import { is } from "@quorate/runtime/options/internal";
-import { checkOpenSession, checkPropose, checkRead } from "../call-arguments.ts";
+import { checkOpenSession, NO_OPTIONS, checkPropose, checkRead } from "../call-arguments.ts";
 import type { NodeMetrics } from "../driver/consensus-node.ts";
 import { warnOfFailure } from "../driver/failure.ts";
 import type { MemberStatus } from "../driver/member-status.ts";
@@ -102,7 +102,7 @@ export class MemberLog<S extends StateMachine> implements ReconfigurableNode<S> 
     return this.#node.isEncrypted === true;
   }
 
-  propose(command: Uint8Array, options: ProposeOptions = {}): Promise<Outcome> {
+  propose(command: Uint8Array, options: ProposeOptions = NO_OPTIONS): Promise<Outcome> {
     return this.#waitReason
       ? this.#proposeLater(command, options)
       : this.#node.propose(command, options);

@@ -22,7 +22,7 @@ const CLIENT_CASES: readonly [
   callers: number,
   operations: number,
 ][] = [
-  ["actions, 1,000 in flight", "client-actions", 1_000, 1_000],
+  ["actions, 1,000 in flight", "client-actions", 1_000, 3_000],
   ["actions, 64 in flight", "client-actions", 64, 640],
   ["actions and a listener, 64 in flight", "client-listener", 64, 640],
   ["a single action", "client-actions", 1, 50],
@@ -48,6 +48,20 @@ export const CASES: readonly ComparedCase[] = [
     operations: 6_000,
   },
   { package: "raft", name: "replicate() calls", program: "calls", callers: 64, operations: 1_280 },
+  {
+    package: "raft",
+    name: "orders on all nodes",
+    program: "node-actions",
+    callers: 63,
+    operations: 1_260,
+  },
+  {
+    package: "raft",
+    name: "small calls from a client",
+    program: "client-counts",
+    callers: 1_000,
+    operations: 5_000,
+  },
   ...CLIENT_CASES.map(([name, program, callers, operations]) => ({
     package: "raft",
     name: `orders from a client: ${name}`,

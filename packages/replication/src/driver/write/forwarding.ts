@@ -128,6 +128,11 @@ export class Forwarding {
     return outcome;
   }
 
+  /** Whether a proposal is likely to stay on this node. */
+  get isLeading(): boolean {
+    return this.#leader === this.#parts.transport.nodeId && !this.#parts.isTransferring();
+  }
+
   /** Called when this node has learned of a new leader. */
   leaderChanged(leader: string): void {
     this.#leader = leader;

@@ -3,6 +3,7 @@ import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import type { ReplicatedLog } from "../../replicated-log.ts";
 import type { Program } from "../definition/definition.ts";
 import type { LongRun, Round } from "../entries/entry.ts";
+import { CLIENT_PREFIX } from "../protocol/client-protocol.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import type { StateQuota } from "../readiness/state-quota.ts";
 import type { Replica } from "../replica/replica.ts";
@@ -56,6 +57,9 @@ const HOLD_MARGIN_MS = 1_000;
 const SLOW_MEMORY_MS = 60_000;
 /** Limits the doubling of a hold whose round has not been timed. */
 const MAX_GUESSED_HOLD_MS = 600_000;
+/** From `min` calls of nodes in a round, they are likely to have more. `max` repay a round's fixed cost. */
+const GATHERED_CALLS = { min: 8, max: 256 };
+const MAX_GATHERING_MS = 5;
 const MAX_PROPOSALS = 3;
 const RETRY_MS = 20;
 
@@ -77,6 +81,8 @@ export class Runner {
   #heldUntil = { index: 0, atMs: 0 };
   /** The hold that a recent round would have needed, on any node. */
   #needed = { forMs: 0, untilMs: 0 };
+  /** The nodes whose batches the next round waits for, and until when. */
+  #expected: { readonly callers: readonly string[]; readonly untilMs: number } | undefined;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -111,6 +117,7 @@ export class Runner {
       if (signal?.aborted) return giveUp();
       signal?.addEventListener("abort", giveUp);
       this.#waiting.push(waiting);
+      if (this.#expected) this.#parts.readiness.notify();
       this.#start();
     });
   }
@@ -137,6 +144,7 @@ export class Runner {
     if (this.#waiting.length === 0) await this.#runOnce();
     while (this.#dropFinished()) {
       if (this.#heldForMs > 0) await this.#awaitHold();
+      else if (this.#expected) await this.#gather();
       else if (!readiness.isReady) for (const { resolve } of this.#waiting) resolve("refused");
       else {
         const mayBeSlow = this.#waiting.some((waiting) => waiting.mayBeSlow);
@@ -152,6 +160,31 @@ export class Runner {
     }
     this.#isRunning = false;
     if (readiness.isStopping) readiness.notify();
+  }
+
+  /**
+   * A node sends its next batch only after it has applied the last round, just too late for the one
+   * that would start now. Busy nodes would then take turns, in rounds of half the size.
+   */
+  async #gather(): Promise<void> {
+    const { readiness, clock } = this.#parts;
+    const { callers, untilMs } = this.#expected!;
+    const isWaiting = (caller: string): boolean =>
+      this.#waiting.some(({ submission }) => submission.caller === caller);
+    const isGathered = (): boolean =>
+      callers.every(isWaiting) || callsIn(this.#waiting) >= GATHERED_CALLS.max;
+    if (clock.now() < untilMs) await readiness.until(isGathered, untilMs);
+    this.#expected = undefined;
+  }
+
+  /** Waiting at most as long as a round takes can no more than double the latency. */
+  #expectAgain(applied: readonly Waiting[], roundMs: number): void {
+    const ofNodes = applied.filter(
+      ({ submission }) => !submission.caller.startsWith(CLIENT_PREFIX),
+    );
+    if (callsIn(ofNodes) < GATHERED_CALLS.min) return;
+    const untilMs = this.#parts.clock.now() + Math.min(roundMs, MAX_GATHERING_MS);
+    this.#expected = { callers: ofNodes.map(({ submission }) => submission.caller), untilMs };
   }
 
   /** A timer has no timeout, so its action may need more than any call's. */
@@ -229,7 +262,7 @@ export class Runner {
         isOvertaken = true;
       }
     }
-    if (!isOvertaken) return undefined;
+    if (!isOvertaken) return void this.#expectAgain(covered, clock.now() - startedMs);
     this.overtakenRounds++;
     return runMs;
   }
@@ -274,4 +307,8 @@ export class Runner {
     }
     return mayBeApplied;
   }
+}
+
+function callsIn(batches: readonly Waiting[]): number {
+  return batches.reduce((count, { submission }) => count + submission.calls.length, 0);
 }

@@ -22,9 +22,34 @@ interface Parts {
 }
 
 /** A call or a timer that a round has reached. */
-interface Reached extends Pick<LongRun, "subject" | "action" | "isTimer"> {
+class Reached implements Pick<LongRun, "subject" | "action" | "isTimer"> {
   readonly submission: Submission;
+  readonly action: string;
+  readonly isTimer: boolean;
   readonly atMs: number;
+  readonly #position: number;
+  readonly #timer: ScheduledCall | undefined;
+
+  constructor(
+    submission: Submission,
+    position: number,
+    timer: ScheduledCall | undefined,
+    atMs: number,
+  ) {
+    this.submission = submission;
+    this.action = submission.calls[position]![0];
+    this.isTimer = timer !== undefined;
+    this.atMs = atMs;
+    this.#position = position;
+    this.#timer = timer;
+  }
+
+  /** Computed on demand, because few calls need it. */
+  get subject(): string {
+    const timer = this.#timer;
+    const { caller, sequence } = this.submission;
+    return timer ? `${timer.atMs}:${timer.name}` : `${caller}/${sequence}/${this.#position}`;
+  }
 }
 
 /** Abandons a round at a slow call, which needs a long run or must wait. */
@@ -139,12 +164,15 @@ export class SlowCalls {
     const isTrial = !long && submissions.some((submission) => this.#isSuspected(submission));
     const limitMs = long ? watchdog.limitMs : isTrial ? watchdog.trialMs : watchdog.sample();
     if (limitMs === Infinity) return undefined;
+    const knowsSlowCalls =
+      !!(this.#report ?? this.#replica.longRun) || this.#suspects.hasSlowSubjects;
     let interruption: Interruption | undefined;
     return {
       // No call starts after the round's duration, so each has the whole limit.
       limit: (work) => !(interruption = watchdog.run(limitMs + ROUND.durationMs, work)),
       judge: (submission, position, timer) => {
-        const call = (seen.last = reach(submission, position, timer, clock.now()));
+        const call = (seen.last = new Reached(submission, position, timer, clock.now()));
+        if (!knowsSlowCalls) return undefined;
         if (call.subject !== long?.subject) return this.#judge(call, seen);
         seen.long = call;
         return undefined;
@@ -250,15 +278,4 @@ export class SlowCalls {
     if (!run?.isRunning || this.#report) return undefined;
     return run.by === this.#parts.log.status().nodeId ? run : undefined;
   }
-}
-
-function reach(
-  submission: Submission,
-  position: number,
-  timer: ScheduledCall | undefined,
-  atMs: number,
-): Reached {
-  const { caller, sequence, calls } = submission;
-  const subject = timer ? `${timer.atMs}:${timer.name}` : `${caller}/${sequence}/${position}`;
-  return { subject, action: calls[position]![0], isTimer: timer !== undefined, submission, atMs };
 }

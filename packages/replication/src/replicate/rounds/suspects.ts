@@ -48,6 +48,10 @@ export class Suspects {
     this.#suspectedUntilMs.delete(name);
   }
 
+  get hasSlowSubjects(): boolean {
+    return this.#slowSinceMs.size > 0;
+  }
+
   isSlow(subject: string): boolean {
     return this.#slowSinceMs.get(subject) !== undefined;
   }
