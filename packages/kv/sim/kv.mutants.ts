@@ -22,6 +22,12 @@ const mutants: MutantsOfTarget = {
       planted: "return notAccepted(end);",
     },
     {
+      bug: "the writes of a batch whose outcome is unknown are sent again one by one",
+      file: `${CLIENT}/write-batcher.ts`,
+      original: "else for (const write of writes) write.settle(outcome);",
+      planted: "else this.#sendEach(writes);",
+    },
+    {
       bug: "reads are served without confirming that the node is up to date",
       file: "packages/kv/src/read-batcher.ts",
       original: "consistency: this.#consistency,",

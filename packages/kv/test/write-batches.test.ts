@@ -63,13 +63,13 @@ describe("concurrent writes", () => {
     expect(machine.revision).toBe(revision + 20);
   });
 
-  it("wait at most 10 ms for a write that gets no response, and keep their own timeouts", async () => {
+  it("wait at most 10 ms for writes that get no response, and keep their own timeouts", async () => {
     const cluster = new TestCluster();
     const kv = await cluster.start();
     onTestFinished(() => cluster.stop());
     await cluster.settled(kv.put("first", ""));
-    cluster.mishaps.push("not applied, then silence");
-    const stuck = kv.put("stuck", "", { timeoutMs: 500 });
+    cluster.mishaps.push("not applied, then silence", "not applied, then silence");
+    const [stuck] = ["a", "b"].map((key) => kv.put(key, "", { timeoutMs: 500 }));
     await cluster.clock.advance(5);
     const startedMs = cluster.clock.now();
     expect(await cluster.settled(kv.put("next", ""))).toMatchObject({ kind: "committed" });

@@ -12,15 +12,17 @@ const MAX_WRITE_BYTES = 4_096;
 /** A full batch is sent immediately. */
 const MAX_BATCH_WRITES = 128;
 const MAX_BATCH_BYTES = 65_536;
+/** With two, the nodes work on one batch while the callers of the other prepare their next. */
+const BATCHES_IN_FLIGHT = 2;
 /** The most that a batch in flight adds to the latency of the next, as with a distant cluster. */
 const MAX_HOLD_MS = 10;
 /** A batch has the latest deadline of its writes. No write's own is earlier by more than this. */
 const MAX_DEADLINE_SPREAD_MS = 20;
 
 /**
- * Starts the writes of one client in the order of their calls. While some are in flight, small ones
- * wait for the next outcome, and then share a log entry, a sequence number and their retries. A
- * write therefore costs less as the load rises, and one that finds none in flight does not wait.
+ * Starts the writes of one client in the order of their calls. Small ones that leave together
+ * share a log entry, a sequence number and their retries. While two batches are in flight, they wait
+ * for the next outcome. A write therefore costs less as the load rises, and a lone one does not wait.
  */
 export class WriteBatcher {
   readonly #client: WriteDependencies;
@@ -72,11 +74,13 @@ export class WriteBatcher {
 
   #schedule(): void {
     if (this.#isFlushDue) return;
-    if (this.#inFlight > 0) this.#timer = this.#clock.setTimer(MAX_HOLD_MS, () => this.flush());
-    else {
-      this.#isFlushDue = true;
-      queueMicrotask(this.#flushDue);
+    if (this.#inFlight >= BATCHES_IN_FLIGHT) {
+      this.#timer = this.#clock.setTimer(MAX_HOLD_MS, () => this.flush());
+      return;
     }
+    this.#isFlushDue = true;
+    if (this.#inFlight > 0) atEndOfTurn(this.#clock, this.#flushDue);
+    else queueMicrotask(this.#flushDue);
   }
 
   readonly #flushDue = (): void => {
