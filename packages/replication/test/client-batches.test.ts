@@ -10,18 +10,20 @@ import { decodeValue } from "../src/replicate/state/state-codec.ts";
 const NUMBERS = Array.from({ length: 1_000 }, (_, number) => number);
 
 /** Each node is a function from a request to a reply. */
-function clientOf(nodes) {
+function clientOf(nodes, timeoutMs = 10_000) {
   const clock = new VirtualClock();
   const sizes = [];
   const request = async (node, _protocol, bytes) => {
     const message = decodeValue(bytes);
     sizes.push(message.calls.length);
+    await pause(clock, 0);
     return encode(await nodes[node](message, clock));
   };
   const members = { addresses: Object.keys(nodes), view: {}, transport: { request } };
   const link = new NodeLink(members, clock, seededRandom(1), new AbortController().signal);
-  const calls = new ClientCalls({ caller: "client/1", timeoutMs: 1_000, link, clock });
-  const echoAll = () => clock.until(Promise.all(NUMBERS.map((n) => calls.call("echo", [n]))));
+  const calls = new ClientCalls({ caller: "client/1", timeoutMs, link, clock });
+  const echoAll = (...rest) =>
+    clock.until(Promise.all(NUMBERS.map((n) => calls.call("echo", [n, ...rest]))));
   return { clock, calls, sizes, echoAll };
 }
 
@@ -30,7 +32,7 @@ const retry = (mayBeApplied) => ({ kind: "retry", problem: { code: "unavailable"
 function current({ calls }) {
   const encoder = new ResultEncoder();
   const results = encoder.finish(calls.map(([, [n]]) => ({ value: encoder.encode(n) })));
-  return { kind: "joined-results", results, takesManyCalls: true };
+  return { kind: "joined-results", results, maxBatchBytes: 512 * 1024 };
 }
 
 function previous({ kind, calls }) {
@@ -45,6 +47,22 @@ test.each([
   const { sizes, echoAll } = clientOf({ node });
   expect(await echoAll()).toEqual(NUMBERS);
   expect(sizes).toEqual(expected);
+});
+
+test.each([
+  [1, [125, 509, 366]],
+  [200, [125, 127, 127, 127, 127, 127, 127, 113]],
+])("batches of 1 kB calls that take %i ms have the sizes %j", async (latencyMs, expected) => {
+  const node = (request, clock) => pause(clock, latencyMs).then(() => current(request));
+  const { sizes, echoAll } = clientOf({ node });
+  await echoAll("x".repeat(496));
+  expect(sizes).toEqual(expected);
+});
+
+test("a node with a lower limit than it has announced fails no call of a large batch", async () => {
+  const tooLarge = { kind: "rejected", problem: { code: "too-large" } };
+  const node = (request) => (request.calls.length > 125 ? tooLarge : current(request));
+  expect(await clientOf({ node }).echoAll()).toEqual(NUMBERS);
 });
 
 test.each([true, false])(
@@ -68,7 +86,7 @@ test.each([true, false])(
 );
 
 test("each call times out at its own deadline", async () => {
-  const { clock, calls } = clientOf({ node: () => new Promise(() => {}) });
+  const { clock, calls } = clientOf({ node: () => new Promise(() => {}) }, 1_000);
   const failures = [0, 300, 300, 2_000].map(async (startMs) => {
     await pause(clock, startMs);
     return calls.call("echo", [0]).catch(({ code }) => [code, clock.now()]);

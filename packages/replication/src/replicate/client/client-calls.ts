@@ -19,6 +19,7 @@ import {
   type CallMetrics,
   CALLS,
   copyCall,
+  MAX_BATCH_BYTES,
   requireRoom,
   SLOW_ATTEMPT_MS,
   takeBatch,
@@ -26,6 +27,8 @@ import {
 import { decodeValue } from "../state/state-codec.ts";
 import type { NodeLink } from "./node-link.ts";
 
+/** A batch exceeds `MAX_BATCH_BYTES` only as far as it takes this long at the rate of the last one. */
+const LARGE_BATCH_MS = 100;
 const SIZE_LIMIT = { bytes: LARGEST_REQUEST_BYTES, name: "maxRequestBytes" };
 
 /**
@@ -94,8 +97,8 @@ export class ClientCalls {
   #calls = 0;
   #failedCalls = 0;
   #isSending = false;
-  /** Same as in the last reply to a batch. */
-  #takesManyCalls = false;
+  /** The size of the next batch, or 0 if it must be one that any node takes. */
+  #manyCallsBytes = 0;
   /** All calls have the same timeout, so one timer serves them. It is set while any is pending. */
   #timer: Timer | undefined;
   #onDrained: (() => void) | undefined;
@@ -232,10 +235,10 @@ export class ClientCalls {
     await Promise.resolve();
     let wait = this.#parts.link.retries();
     while (this.#waiting.length > 0) {
-      const maxCalls = this.#takesManyCalls ? Infinity : MAX_FEW_CALLS;
-      const batch = takeBatch(this.#waiting, maxCalls).filter((pending) =>
-        this.#pending.has(pending),
-      );
+      const taken = this.#manyCallsBytes
+        ? takeBatch(this.#waiting, Infinity, this.#manyCallsBytes)
+        : takeBatch(this.#waiting, MAX_FEW_CALLS);
+      const batch = taken.filter((pending) => this.#pending.has(pending));
       const unsent = batch.length === 0 ? [] : await this.#sendBatch(batch, wait);
       if (unsent !== batch) wait = this.#parts.link.retries();
       if (unsent.length > 0) this.#waiting = [...unsent, ...this.#waiting];
@@ -260,7 +263,8 @@ export class ClientCalls {
       calls,
       joinsResults: true,
     } as const;
-    const kind: CallsRequest["kind"] = calls.length > MAX_FEW_CALLS ? "many-calls" : "calls";
+    const few = takeBatch(batch.slice(0, MAX_FEW_CALLS)).length;
+    const kind: CallsRequest["kind"] = few < calls.length ? "many-calls" : "calls";
     const isRepeat = batch.some((pending) => pending.isRepeat);
     let request = encode({ ...message, kind, ...(isRepeat && { isRepeat }) });
     let mayBeSlow = false;
@@ -270,9 +274,14 @@ export class ClientCalls {
     do {
       const sentMs = clock.now();
       const reply = await link.send(request, timeoutMs, undefined, traces);
-      this.#takesManyCalls = reply.kind === "joined-results" && reply.takesManyCalls;
-      if (reply.kind === "joined-results")
-        return this.#deliverAll(batch, splitResults(reply.results));
+      this.#manyCallsBytes = 0;
+      if (reply.kind === "joined-results") {
+        const results = splitResults(reply.results);
+        const ranBytes = results.reduce((sum, _, at) => sum + batch[at]!.bytes, 0);
+        const quickBytes = (ranBytes * LARGE_BATCH_MS) / Math.max(1, clock.now() - sentMs);
+        this.#manyCallsBytes = Math.min(reply.maxBatchBytes, Math.max(MAX_BATCH_BYTES, quickBytes));
+        return this.#deliverAll(batch, results);
+      }
       if (reply.kind === "results")
         return this.#deliverAll(batch, reply.results.slice(0, reply.ran));
       mayBeApplied ||= reply.kind === "retry" && reply.mayBeApplied;
@@ -281,16 +290,17 @@ export class ClientCalls {
         for (const pending of batch) pending.isRepeat = true;
         mayBeSlow ||= clock.now() - sentMs >= SLOW_ATTEMPT_MS;
         // Any release serves the first calls. Its reply covers all that the earlier attempt has run.
-        const first = calls.slice(0, MAX_FEW_CALLS);
         request = encode({
           ...message,
-          calls: first,
+          calls: calls.slice(0, few),
           isRepeat: true,
           ...(mayBeSlow && { mayBeSlow }),
         });
       }
       // A rejection says nothing about an earlier attempt, which another node may have accepted.
       if (!mayBeApplied && reply.kind === "rejected") {
+        // This node may have lower limits than the one that allowed the batch.
+        if (kind === "many-calls" && reply.problem.code === "too-large") break;
         const rejected = batch.filter(({ call }) =>
           reply.isForKeys ? hasKey(call) : (reply.actions?.includes(call[0]) ?? true),
         );

@@ -17,7 +17,8 @@ export const ATTEMPT_MS = 2_000;
 export const LARGEST_REQUEST_BYTES: number = 8 * 1024 * 1024;
 
 /**
- * The most calls in a request of the kind `calls`. Release 0.3.0 runs a whole batch, whatever the size
+ * The most calls in a request of the kind `calls`, which also has `MAX_BATCH_BYTES`.
+ * Release 0.3.0 runs a whole batch, whatever the size
  * of its results, and this leaves 64 KiB for each. It does not understand `many-calls`.
  */
 export const MAX_FEW_CALLS = 125;
@@ -111,7 +112,8 @@ export type Reply =
   | {
       readonly kind: "joined-results";
       readonly results: SentResults;
-      readonly takesManyCalls: boolean;
+      /** The limit for the estimated size of a request of `many-calls`, or 0 if the node takes none. */
+      readonly maxBatchBytes: number;
     }
   | EventsReply
   | { readonly kind: "changes"; readonly events: readonly ActionEvent[]; readonly upTo: Cursor }

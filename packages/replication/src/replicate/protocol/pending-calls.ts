@@ -9,7 +9,7 @@ import { type SizeLimit, ValueCopier } from "../state/value-copier.ts";
 const MAX_PENDING_CALLS = 100_000;
 const MAX_PENDING_BYTES = 64 * 1024 * 1024;
 /** A larger call travels alone, so that only that call can be too large for the log. */
-const MAX_BATCH_BYTES = 128 * 1024;
+export const MAX_BATCH_BYTES: number = 128 * 1024;
 
 /** An attempt that ends without a result after this long may have blocked the node that ran it. */
 export const SLOW_ATTEMPT_MS = 500;
@@ -63,12 +63,13 @@ export function requireRoom(
 export function takeBatch<T extends { readonly bytes: number }>(
   waiting: T[],
   maxCalls: number = Infinity,
+  maxBytes: number = MAX_BATCH_BYTES,
 ): T[] {
   let count = 0;
   let bytes = 0;
   for (const pending of waiting) {
     bytes += pending.bytes;
-    if ((bytes > MAX_BATCH_BYTES && count > 0) || count === maxCalls) break;
+    if ((bytes > maxBytes && count > 0) || count === maxCalls) break;
     count++;
   }
   return waiting.splice(0, count);

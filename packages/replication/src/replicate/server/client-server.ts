@@ -88,6 +88,7 @@ interface Parts {
   readonly catchUp: (timeoutMs: number) => Promise<void>;
 }
 
+const DEFAULT_REQUEST_BYTES = 1024 * 1024;
 const MAX_CHANGES_BYTES = 1024 * 1024;
 
 /** Serves the clients of `connect()`. It makes one attempt per request, and the client retries. */
@@ -147,7 +148,7 @@ export class ClientServer {
   }
 
   async #serve(from: string, bytes: Uint8Array, signal: AbortSignal): Promise<Reply> {
-    const { maxRequestBytes = 1024 * 1024 } = this.#parts.limits;
+    const { maxRequestBytes = DEFAULT_REQUEST_BYTES } = this.#parts.limits;
     if (bytes.length > maxRequestBytes) {
       const message = `the request takes ${bytes.length} bytes, and maxRequestBytes is ${maxRequestBytes}`;
       return { kind: "rejected", problem: { code: "too-large", message } };
@@ -237,11 +238,11 @@ export class ClientServer {
 
   /** Returns the reply to a batch that this replica has applied. */
   #earlierOutcome({ caller, sequence, joinsResults }: CallsRequest): Reply | undefined {
-    const { log, peers, results: stored } = this.#parts;
+    const { log, results: stored } = this.#parts;
     if (log.machine.lastSequenceOf(caller) < sequence) return undefined;
     const results = stored.get(caller, sequence);
     if (results && joinsResults)
-      return { kind: "joined-results", results, takesManyCalls: peers.isLeaderUpgraded };
+      return { kind: "joined-results", results, maxBatchBytes: this.#maxBatchBytes };
     if (results)
       return { kind: "results", results: splitResults(results), ran: results.ends.length };
     return retry(
@@ -249,6 +250,17 @@ export class ClientServer {
       "it has applied the action, but does not have its result",
       true,
     );
+  }
+
+  /** A batch takes at most one and a half times its estimated size. */
+  get #maxBatchBytes(): number {
+    const { peers, limits, maxCommandBytes } = this.#parts;
+    const limit = Math.min(
+      DEFAULT_REQUEST_BYTES,
+      limits.maxRequestBytes ?? Infinity,
+      maxCommandBytes,
+    );
+    return peers.isLeaderUpgraded ? limit / 2 : 0;
   }
 
   /** Rejects the calls of actions that this node does not have. */
