@@ -80,7 +80,10 @@ export class FileScan {
       displaced = displacedIn(changes);
       // A listing that was taken during a rotation may be missing a file's new name.
       const next = isTorn || displaced ? await this.#listing.list(known, displaced) : listed;
-      if (next === listed || (!isTorn && hasSearched && haveSameFiles(listed, next))) {
+      // `listed` may be older than these rotations, and lack their copies or times.
+      const late = (displaced ?? []).filter((file) => !searched.has(file));
+      const isComplete = hasSearched && !isTorn && late.length === 0;
+      if (next === listed || (isComplete && haveSameFiles(listed, next))) {
         this.#inspected = new Map(listed.values().map(({ name, entry }) => [name, entry.version]));
         // A copy under an unrelated name is read after all if its log is not truncated.
         for (const { name, entry, copyOf } of changes.files)
@@ -90,9 +93,7 @@ export class FileScan {
       for (const { split } of changes.unchanged.values()) found.add(split);
       for (const split of changes.files.flatMap((file) => file.continues)) found.add(split);
       if (attempt === MAX_ATTEMPTS) {
-        // The listing is older than these rotations, so it may be missing their copies.
-        const late = (displaced ?? []).filter((file) => !searched.has(file) && isLog(file));
-        const logs = late.map(({ name, position }) => position.rotatedFrom ?? name);
+        const logs = late.filter(isLog).map(({ name, position }) => position.rotatedFrom ?? name);
         return withoutMoving(
           changes,
           found,

@@ -1,6 +1,8 @@
 import { isUtf8 } from "node:buffer";
-import { lstat, open, readdir, realpath, stat } from "node:fs/promises";
+import { closeSync, fstatSync, lstat, open, read } from "node:fs";
+import { readdir, realpath, stat } from "node:fs/promises";
 import { dirname, relative, sep } from "node:path";
+import { promisify } from "node:util";
 import { crc32 } from "node:zlib";
 import { type File, type FileSystem, FileSystemError, systemFileSystem } from "@quorate/runtime";
 import { fileSystemError } from "@quorate/runtime/internal";
@@ -36,6 +38,11 @@ export interface InputDisk {
   stat(paths: readonly string[]): Promise<readonly (Entry | undefined)[]>;
   open(path: string): Promise<InputFile | undefined>;
 }
+
+// These cost less than the functions of `node:fs/promises`, which matters for small files.
+const linkStatus = promisify(lstat);
+const openDescriptor = promisify(open);
+const readDescriptor = promisify(read);
 
 /** Maximum number of `stat` calls in flight. They use no file descriptors. */
 const MAX_CONCURRENT_STATS = 64;
@@ -111,7 +118,7 @@ async function statAll(paths: readonly string[]): Promise<readonly (Entry | unde
 
 async function statOne(path: string): Promise<Entry> {
   const fail = rethrow("stat", path);
-  const own = await lstat(encodePath(path), { bigint: true }).catch(fail);
+  const own = await linkStatus(encodePath(path), { bigint: true }).catch(fail);
   const isLink = own.isSymbolicLink();
   const stats = isLink ? await stat(encodePath(path), { bigint: true }).catch(fail) : own;
   const kind = stats.isFile() ? "file" : stats.isDirectory() ? "directory" : "other";
@@ -144,14 +151,25 @@ async function statByOpening(disk: InputDisk, path: string): Promise<Entry | und
   return (await disk.list(path)) && { kind: "directory", id: path, version: "" };
 }
 
+/** The status of an open file is in memory, and closing it writes nothing, so both are synchronous. */
 async function openReadOnly(path: string): Promise<InputFile> {
-  const handle = await open(encodePath(path), "r").catch(rethrow("open", path));
+  let fd = await openDescriptor(encodePath(path), "r").catch(rethrow("open", path));
   const fail = rethrow("read", path);
+  const reads = new Set<Promise<unknown>>();
   return {
-    read: async (into, position) =>
-      (await handle.read(into, 0, into.length, position).catch(fail)).bytesRead,
-    size: async () => (await handle.stat().catch(fail)).size,
-    close: () => handle.close(),
+    async read(into, position) {
+      const reading = readDescriptor(fd, into, 0, into.length, position);
+      reads.add(reading);
+      return (await reading.catch(fail).finally(() => reads.delete(reading))).bytesRead;
+    },
+    size: () => Promise.try(() => fstatSync(fd).size).catch(fail),
+    async close() {
+      // The number is reused, so no read may be in flight or follow.
+      const closing = fd;
+      fd = -1;
+      if (reads.size > 0) await Promise.allSettled(reads);
+      if (closing >= 0) closeSync(closing);
+    },
   };
 }
 

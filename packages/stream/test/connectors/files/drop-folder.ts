@@ -44,8 +44,8 @@ export class DropFolder {
     const text = pick(this.#random, TEXTS);
     // A file that starts with its predecessor of the same name is an atomic rewrite of it.
     if (this.#files.has(name) || text.startsWith(this.#removed.get(name) ?? "\0")) return;
-    // So is a dated file that has the text of `orders.csv` while that is replaced.
-    if (name.startsWith("orders") && this.#mayBeRotation(name, text)) return;
+    // A dated file with the text of `orders.csv` is its copy, if that is replaced afterwards.
+    if (name === "orders.csv" && this.#hasUnreadCopy(name)) return;
     this.#disk.write(name, name.endsWith(".gz") ? gzipSync(text) : text);
     if (name !== "orders.csv" && count % 5 === 0) this.#disk.hardLink(name, `link-${name}`);
     else this.#files.set(name, { text, isRead: false });
@@ -58,11 +58,8 @@ export class DropFolder {
     for (const file of this.#files.values()) file.isRead = true;
   }
 
-  #mayBeRotation(name: string, text: string): boolean {
-    const replaced = this.#removed.get("orders.csv");
-    if (replaced === undefined) return false;
-    const unread = [...this.#files.values()].filter(({ isRead }) => !isRead);
-    if (name === "orders.csv") return unread.some((file) => file.text.startsWith(replaced));
-    return this.#files.has("orders.csv") && text.startsWith(replaced);
+  #hasUnreadCopy(name: string): boolean {
+    const replaced = this.#removed.get(name) ?? "\0";
+    return this.#files.values().some(({ text, isRead }) => !isRead && text.startsWith(replaced));
   }
 }
