@@ -140,7 +140,9 @@ export class FileReading<T> {
     const isFirst = this.resumesAt === 0;
     this.#from = isFirst ? { at: 0 } : text.position;
     const records = await text.read();
-    if (records) return { ...(await this.#advance(text, records, false)), hasMore: true };
+    // A torn file that is opened again has only its cut line left.
+    const isEnd = this.#position.isTorn === true && this.#position.isEnd && records?.length === 0;
+    if (records) return { ...(await this.#advance(text, records, isEnd)), hasMore: true };
     if (this.#position.isTorn) return this.#advance(text, [], true);
     if (!follow) return this.#atEnd(text);
     if (isRemoved || this.#isComplete || !text.canGrow) return this.#finish(text);
