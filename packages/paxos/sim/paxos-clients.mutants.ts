@@ -13,7 +13,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a client stays on a node that is slower than its timeout",
       file: "packages/replication/src/replicate/client/client-calls.ts",
-      original: "link.leave(node);",
+      original: "link.leave(pending.node);",
       planted: "",
     },
   ],
