@@ -32,7 +32,7 @@ const MACROS = `
 
 /** Returns the tables at a multiple of their usual size. The files are cached. */
 export async function tablesAt(scale: number): Promise<Tables> {
-  const directory = join(CORPUS_DIRECTORY, `everyday-${scale}`);
+  const directory = join(CORPUS_DIRECTORY, `tables-${scale}`);
   const scaled = (count: number): number => Math.ceil(count * scale);
   const pages = scaled(PAGES);
   if (!existsSync(directory)) {
@@ -95,6 +95,15 @@ async function write(directory: string, queries: Readonly<Record<string, string>
     await connection.run(`copy (${query}) to '${path}.parquet'`);
     await connection.run(`copy (from '${path}.parquet') to '${path}.csv'`);
   }
+  const items = join(partial, "lineitem");
+  await connection.run(`copy (from '${items}.parquet') to '${items}.jsonl'`);
+  await connection.run(`
+    copy (
+      select printf('10.0.%d.%d - - [%s] "GET /parts/%d?ref=%s HTTP/1.1" %d %d', l_suppkey // 256,
+        l_suppkey % 256, l_shipdate::varchar, l_partkey % 5000, l_comment,
+        if(l_tax = 0, 404, 200), l_extendedprice::integer)
+      from '${items}.parquet'
+    ) to '${join(partial, "access.log")}' (format csv, header false, quote '', escape '')`);
   connection.closeSync();
   instance.closeSync();
   const [header, ...orders] = readFileSync(join(partial, "orders.csv"), "utf8")

@@ -1,11 +1,15 @@
 import { messageOf } from "@quorate/runtime/options/internal";
 import { columnIndex } from "./column-names.ts";
+import { type CsvSyntax, Flag } from "./columns/scanner.ts";
+import { csvSyntaxOf } from "./columns/text-columns.ts";
+import { VectorRows } from "./columns/vector-rows.ts";
 import { csvSplitter } from "./csv.ts";
 import type { CsvHead, CsvOptions } from "./csv-head.ts";
 import { type Fields, type FieldSpec, parseFields, type RowOf } from "./fields.ts";
 import { type JsonOptions, type LargeIntegers, parseJson } from "./json/parse-json.ts";
 import { type NumberFormat, numberReaderOf } from "./number.ts";
 import { isInputError, RecordsError } from "./records-error.ts";
+import type { Ranges } from "./text.ts";
 
 interface Column extends FieldSpec {
   readonly index: number;
@@ -20,6 +24,8 @@ export class CsvRows<F extends Fields = Record<string, "text">> {
   readonly #largeIntegers: LargeIntegers | undefined;
   /** Copied for each row. Its own properties make a column named `__proto__` an ordinary one. */
   readonly #template: Readonly<Record<string, undefined>>;
+  readonly #syntax: CsvSyntax | undefined;
+  #rows: VectorRows | undefined;
 
   /** @throws {RecordsError} `invalid-input` if a field has no column. */
   constructor(
@@ -40,6 +46,26 @@ export class CsvRows<F extends Fields = Record<string, "text">> {
           }))
         : columns.map((name, index) => ({ name, type: "text", isOptional: false, index }));
     this.#template = Object.fromEntries(this.#selected.map(({ name }) => [name, undefined]));
+    this.#syntax = csvSyntaxOf({ delimiter, columns }, options.quoting, options);
+  }
+
+  /** Selects the batch that `scannedRow` reads from. */
+  use(batch: Ranges): void {
+    if (!this.#syntax) return;
+    this.#rows ??= new VectorRows(
+      // A blank text is undefined if it is optional, which a vector cannot express.
+      this.#selected.map(({ name, type, isOptional }) => ({
+        name,
+        type: isOptional && type === "text" ? "text?" : type,
+      })),
+      (columns, at, index) => this.#convert(columns.string(at, index)!, this.#selected[at]!),
+    );
+    this.#rows.use(batch, this.#syntax);
+  }
+
+  /** Same as `row`, or undefined if the record needs that. */
+  scannedRow(index: number): RowOf<F> | undefined {
+    return this.#rows?.row(index, Flag.REGULAR) as RowOf<F> | undefined;
   }
 
   /** @throws {RecordsError} `invalid-record`, with the column and its value. */

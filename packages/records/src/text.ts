@@ -9,6 +9,19 @@ interface Slices {
 }
 const slices = Buffer.prototype as unknown as Slices;
 
+export type Encoding = "ascii" | "utf8" | "other";
+
+export function encodingOf(bytes: Uint8Array): Encoding {
+  return isAscii(bytes) ? "ascii" : isUtf8(bytes) ? "utf8" : "other";
+}
+
+/** Decodes whole characters of valid text. */
+export function decoded(bytes: Uint8Array, encoding: Encoding, start: number, end: number): string {
+  return encoding === "ascii"
+    ? slices.latin1Slice.call(bytes, start, end)
+    : slices.utf8Slice.call(bytes, start, end);
+}
+
 /** Byte ranges of one buffer, in ascending order. */
 export interface Ranges {
   readonly bytes: Uint8Array;
@@ -25,31 +38,23 @@ export class RecordTexts {
   #bytes: Uint8Array = new Uint8Array();
   #limit = 0;
   /** The encoding of the batch. With "other", some of its records may still be valid UTF-8. */
-  encoding: "ascii" | "utf8" | "other" = "ascii";
+  #encoding: Encoding = "ascii";
 
   /** Selects the batch that `text` reads from. */
   use({ bytes, starts, ends, count }: Ranges): void {
     this.#bytes = bytes;
     this.#limit = count === 0 ? 0 : ends[count - 1]!;
-    const all = bytes.subarray(starts[0], this.#limit);
-    this.encoding = isAscii(all) ? "ascii" : isUtf8(all) ? "utf8" : "other";
+    this.#encoding = encodingOf(bytes.subarray(starts[0], this.#limit));
   }
 
   /** @throws {RecordsError} `invalid-record` if the bytes are not UTF-8. */
   text(start: number, end: number): string {
     const bytes = this.#bytes;
-    if (this.encoding === "ascii") return slices.latin1Slice.call(bytes, start, end);
+    if (this.#encoding === "ascii") return slices.latin1Slice.call(bytes, start, end);
     const isText =
-      this.encoding === "utf8" ? this.#isAligned(start, end) : isUtf8(bytes.subarray(start, end));
+      this.#encoding === "utf8" ? this.#isAligned(start, end) : isUtf8(bytes.subarray(start, end));
     if (isText) return slices.utf8Slice.call(bytes, start, end);
     throw new RecordsError("invalid-record", `the record ${INVALID_TEXT}`);
-  }
-
-  /** Decodes whole characters from a copy of the batch's bytes, without validating them. */
-  decoded(bytes: Uint8Array, start: number, end: number): string {
-    return this.encoding === "ascii"
-      ? slices.latin1Slice.call(bytes, start, end)
-      : slices.utf8Slice.call(bytes, start, end);
   }
 
   /** A range of valid UTF-8 is itself valid if it starts and ends at character boundaries. */

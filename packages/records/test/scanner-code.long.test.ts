@@ -9,7 +9,7 @@ const file = (path) => fileURLToPath(new URL(`../${path}`, import.meta.url));
 
 it("the embedded scanner matches its source (if not, run pnpm assemble)", async () => {
   const compile = createRequire(import.meta.url).resolve("@quorate/assembly/compile");
-  const args = [compile, "assembly/json-scanner.ts", "SCANNER_CODE"];
+  const args = [compile, "assembly/scanner.ts", "SCANNER_CODE"];
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: file(".") });
-  expect(readFileSync(file("src/json/scanner-code.ts"), "utf8")).toBe(stdout);
+  expect(readFileSync(file("src/columns/scanner-code.ts"), "utf8")).toBe(stdout);
 });

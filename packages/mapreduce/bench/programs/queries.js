@@ -1,4 +1,4 @@
-import { DAMPING, pages, pathOf, READ_COLUMNS, ROUNDS } from "./workload.js";
+import { DAMPING, LOG_LINE, pages, pathOf, READ_COLUMNS, ROUNDS } from "./workload.js";
 
 const table = (name) => `'${pathOf(name)}'`;
 
@@ -32,6 +32,15 @@ export const QUERIES = {
     select sum(l_extendedprice * l_discount) as revenue from ${table("lineitem")}
     where l_shipdate >= '1994-01-01' and l_shipdate < '1995-01-01'
       and l_discount between 0.05 and 0.07 and l_quantity < 24`,
+  "by-mode": `
+    select l_shipmode as mode, sum(l_quantity) as quantity from ${table("lineitem")}
+    where l_receiptdate > l_commitdate group by all`,
+  log: `
+    select hit.path, sum(hit.bytes::bigint) as bytes
+    from (
+      select regexp_extract(line, '${LOG_LINE.source}', ['path', 'status', 'bytes']) as hit
+      from read_csv(${table("access")}, delim = '|', quote = '', columns = { line: varchar })
+    ) where hit.status = '200' group by all`,
   "inverted-index": `
     select word, list(id order by id) as ids
     from (select id, unnest(list_distinct(string_split(text, ' '))) as word from ${table("documents")})

@@ -3,6 +3,7 @@ export const {
   directory,
   format,
   combines,
+  storesRounds,
   pages,
   inputs = directory,
 } = JSON.parse(process.env.WORKLOAD);
@@ -11,6 +12,8 @@ export const DAMPING = 0.85;
 export const ROUNDS = 5;
 /** The columns of `readings` that are summed: every fifth. */
 export const READ_COLUMNS = Array.from({ length: 100 }, (_, index) => `c${5 * index}`);
+
+export const LOG_LINE = /^\S+ \S+ \S+ \[[^\]]*\] "\S+ ([^ ?]+)\S* \S+" (\d+) (\d+)/;
 
 export function pathOf(table) {
   return `${directory}/${table}.${format}`;

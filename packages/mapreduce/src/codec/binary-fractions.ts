@@ -4,15 +4,13 @@ import { copyJson, copyOf } from "./value-copy.ts";
 /** Precedes the bytes of a number. It never occurs in UTF-8, so no JSON text starts with it. */
 const MARKER = 0xff;
 const FLOAT_BYTES = 8;
-/** A number with up to six decimals stays text, which is often shorter. */
-const SHORT_SCALE = 1e6;
 
 const float = new Float64Array(1);
 const floatBytes = new Uint8Array(float.buffer);
 
 /**
  * For `json()`, returns a codec that delivers the same values, but does not print and parse the
- * digits of a value such as 1/3. Its bytes are not a stable format, so they must not leave the
+ * digits of a value that is a number. Its bytes are not a stable format, so they must not leave the
  * process's temporary files. Any other codec is returned as it is.
  */
 export function withBinaryFractions(codec: Codec<unknown>): Codec<unknown> {
@@ -20,7 +18,7 @@ export function withBinaryFractions(codec: Codec<unknown>): Codec<unknown> {
   return {
     name: codec.name,
     write(value, into) {
-      if (!hasManyDigits(value)) return codec.write(value, into);
+      if (!isExactInJson(value)) return codec.write(value, into);
       float[0] = value;
       into.reserve(1 + FLOAT_BYTES);
       into.bytes[into.length++] = MARKER;
@@ -35,7 +33,6 @@ export function withBinaryFractions(codec: Codec<unknown>): Codec<unknown> {
 }
 
 /** False for the numbers that JSON changes: -0, NaN and the infinities. */
-function hasManyDigits(value: unknown): value is number {
-  if (typeof value !== "number" || !Number.isFinite(value)) return false;
-  return Math.round(value * SHORT_SCALE) / SHORT_SCALE !== value;
+function isExactInJson(value: unknown): value is number {
+  return Number.isFinite(value) && !Object.is(value, -0);
 }

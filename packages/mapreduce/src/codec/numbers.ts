@@ -81,7 +81,7 @@ function writeMagnitude(value: number, size: number, into: ByteSink): void {
   into.reserve(size);
   let rest = value;
   for (let at = into.length + size - 1; at >= into.length; at--) {
-    into.bytes[at] = rest % 0x100;
+    into.bytes[at] = rest; // The array keeps the lowest byte. `%` on a float is a slow call.
     rest = Math.floor(rest / 0x100);
   }
   into.length += size;

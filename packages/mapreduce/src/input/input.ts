@@ -1,5 +1,5 @@
 import type { JsonOptions, LargeIntegers, NumberFormat } from "@quorate/records";
-import type { RecordBatch as Lines } from "@quorate/records/internal";
+import type { ColumnSource, RecordBatch as Lines } from "@quorate/records/internal";
 import type { FileIdentity } from "../disk/disk.ts";
 import type { OpenLine } from "../task-report.ts";
 import type { ObjectVersion } from "../s3/object-version.ts";
@@ -196,8 +196,7 @@ export interface RecordBatch {
 }
 
 /** Rows that stand for JSON lines. A method returns undefined if reading the line would throw. */
-export interface ColumnRows {
-  text(name: string, index: number): string | undefined;
+export interface ColumnRows extends ColumnSource {
   number(name: string, index: number, largeIntegers?: LargeIntegers): number | undefined;
   object(index: number, largeIntegers?: LargeIntegers): object | undefined;
   /** Encodes the rows. Call it at most once. */

@@ -1,3 +1,4 @@
+import { FieldVectors } from "@quorate/records/internal";
 import type { ColumnRows, RecordBatch } from "../input/input.ts";
 import type { RecordLocation } from "../mapreduce-error.ts";
 import type { InputRecord } from "./input-record.ts";
@@ -11,7 +12,17 @@ export class RowView implements InputRecord {
   declare readonly bytes: Uint8Array;
   declare readonly start: number;
   declare readonly end: number;
+  /** With getters of its own, each view after a thread's first would be a slow dictionary in V8. */
+  static readonly #GETTERS: PropertyDescriptorMap = Object.fromEntries(
+    (["bytes", "start", "end"] as const).map((name) => {
+      function get(this: RowView): unknown {
+        return this.#line()[name];
+      }
+      return [name, { enumerable: true, get }];
+    }),
+  );
   readonly #lines: RecordView;
+  readonly #vectors = new FieldVectors();
   #batch!: RecordBatch;
   #rows!: ColumnRows;
   #hasLines = false;
@@ -20,15 +31,14 @@ export class RowView implements InputRecord {
   constructor(file: string) {
     this.#lines = new RecordView(file);
     // These are own properties, as in a `RecordView`, so that `{ ...record }` has them.
-    for (const name of ["bytes", "start", "end"] as const) {
-      Object.defineProperty(this, name, { enumerable: true, get: () => this.#line()[name] });
-    }
+    Object.defineProperties(this, RowView.#GETTERS);
   }
 
   useBatch(batch: RecordBatch): void {
     this.#batch = batch;
     this.#rows = batch.rows!;
     this.#hasLines = false;
+    this.#vectors.use(this.#rows);
   }
 
   moveTo(index: number): void {
@@ -59,12 +69,16 @@ export class RowView implements InputRecord {
   }
 
   field(name: string): string {
-    return this.#rows.text(name, this.#index) ?? this.#line().field(name);
+    return this.#vectors.text(name, this.#index) ?? this.#line().field(name);
   }
 
   number(name: string): number {
-    const number = this.#rows.number(name, this.#index, this.#batch.numbers?.largeIntegers);
-    return number ?? this.#line().number(name);
+    const number = this.#vectors.number(name, this.#index);
+    if (!Number.isNaN(number)) return number;
+    return (
+      this.#rows.number(name, this.#index, this.#batch.numbers?.largeIntegers) ??
+      this.#line().number(name)
+    );
   }
 
   #line(): RecordView {

@@ -1,10 +1,12 @@
 import type { OptionRules } from "@quorate/runtime/options/internal";
-import { type Fields, type FieldType, parseFields, type RowOf } from "../fields.ts";
+import { Flag } from "../columns/scanner.ts";
+import type { TextColumns } from "../columns/text-columns.ts";
+import { VectorRows } from "../columns/vector-rows.ts";
+import { type Fields, type FieldSpec, parseFields, type RowOf } from "../fields.ts";
 import { NUMBER_FORMAT_RULES, type NumberFormat, numberReaderOf } from "../number.ts";
 import { validate } from "../records-error.ts";
 import { type Ranges, RecordTexts } from "../text.ts";
 import { JsonRecord, missingField, numberField, wrongType } from "./json-record.ts";
-import { Found, JsonScanner } from "./json-scanner.ts";
 import {
   JSON_OPTION_RULES,
   type JsonOptions,
@@ -30,30 +32,22 @@ const EMPTY_BATCH: Ranges = {
  * converted, and an integer is never rounded silently.
  */
 export class JsonFields<F extends Fields> {
-  readonly #names: readonly string[];
-  readonly #types: readonly FieldType[];
-  readonly #isOptional: readonly boolean[];
-  /** Copied for each row, so that all rows have the same shape. */
-  readonly #template: Readonly<Record<string, undefined>>;
-  readonly #scanner: JsonScanner;
+  readonly #specs: readonly FieldSpec[];
+  readonly #rows: VectorRows;
   readonly #texts = new RecordTexts();
   readonly #toNumber: (text: string) => number;
   readonly #largeIntegers: LargeIntegers | undefined;
-  /** The previous string of each field. Short strings often repeat, and are then reused. */
-  readonly #previous: string[];
   readonly #single = { starts: new Uint32Array(1), ends: new Uint32Array(1) };
   #batch: Ranges = EMPTY_BATCH;
+  #hasTexts = false;
 
   /** @throws {RecordsError} `invalid-option` */
   constructor(fields: F, options?: NumberFormat & JsonOptions) {
     const checked = validate.options("JsonFields", options, RULES);
-    const specs = parseFields(fields);
-    this.#names = specs.map(({ name }) => name);
-    this.#types = specs.map(({ type }) => type);
-    this.#isOptional = specs.map(({ isOptional }) => isOptional);
-    this.#template = Object.fromEntries(this.#names.map((name) => [name, undefined]));
-    this.#previous = this.#names.map(() => "");
-    this.#scanner = new JsonScanner(this.#names);
+    this.#specs = parseFields(fields);
+    this.#rows = new VectorRows(this.#specs, (columns, field, index) =>
+      this.#otherValue(columns, field, index),
+    );
     this.#toNumber = numberReaderOf(checked);
     this.#largeIntegers = checked.largeIntegers;
   }
@@ -61,44 +55,13 @@ export class JsonFields<F extends Fields> {
   /** Selects the batch that `row` reads from. */
   use(batch: Ranges): void {
     this.#batch = batch;
-    this.#texts.use(batch);
-    this.#scanner.load(batch);
+    this.#hasTexts = false;
+    this.#rows.use(batch);
   }
 
   /** @throws {RecordsError} `invalid-record`, with the field and its value. */
   row(index: number): RowOf<F> {
-    const { starts, ends } = this.#batch;
-    const isUtf8 = this.#texts.encoding !== "other";
-    if (!isUtf8 || !this.#scanner.scan(starts[index]!, ends[index]!)) {
-      return this.#parseRow(this.#texts.text(starts[index]!, ends[index]!));
-    }
-    const { found, values, bytes } = this.#scanner;
-    const row: Record<string, unknown> = { ...this.#template };
-    const names = this.#names;
-    try {
-      for (let field = 0, at = 0; field < names.length; field++, at += JsonScanner.STEP) {
-        const kind = found[at]!;
-        const type = this.#types[field]!;
-        if (kind === Found.NUMBER && type === "number") {
-          const value = values[at >> 1]!;
-          // V8 stores a small integer without an allocation, and looks it up faster as a key.
-          const integer = value | 0;
-          row[names[field]!] = integer === value ? integer : value;
-        } else if (kind === Found.TEXT && type === "text") {
-          const text = this.#texts.decoded(bytes, found[at + 1]!, found[at + 2]!);
-          row[names[field]!] = this.#previous[field] = text;
-        } else if (kind === Found.SAME_TEXT && type === "text") {
-          row[names[field]!] = this.#previous[field];
-        } else {
-          row[names[field]!] = this.#convertFound(field, at);
-        }
-      }
-    } catch (error) {
-      // The scanner has seen the strings of the remaining fields, but `#previous` has not.
-      this.#scanner.resetPreviousTexts();
-      throw error;
-    }
-    return row as RowOf<F>;
+    return (this.#rows.row(index, Flag.REGULAR) ?? this.#parseRow(index)) as RowOf<F>;
   }
 
   /**
@@ -114,33 +77,32 @@ export class JsonFields<F extends Fields> {
   }
 
   /** Converts a scanned value that does not already have the field's type. */
-  #convertFound(field: number, at: number): unknown {
-    const { found, bytes } = this.#scanner;
-    const kind = found[at]!;
-    if (kind === Found.ABSENT) return this.#convert(field, undefined, () => "");
-    const text = this.#texts.decoded(bytes, found[at + 1]!, found[at + 2]!);
-    if (kind === Found.TEXT || kind === Found.SAME_TEXT) {
-      return this.#convert(field, text, () => JSON.stringify(text));
-    }
-    return this.#convert(field, JSON.parse(text), () => text);
+  #otherValue(columns: TextColumns, field: number, index: number): unknown {
+    const text = columns.string(field, index);
+    if (text !== undefined) return this.#convert(field, text, () => JSON.stringify(text));
+    const source = columns.source(field, index);
+    return this.#convert(field, source && JSON.parse(source), () => source!);
   }
 
   /** The slow path, for records that the scanner does not handle. */
-  #parseRow(text: string): RowOf<F> {
-    const record = new JsonRecord(text);
-    const row: Record<string, unknown> = { ...this.#template };
-    for (const [field, name] of this.#names.entries()) {
-      row[name] = this.#convert(field, record.value(name), () => record.source(name));
-    }
-    return row as RowOf<F>;
+  #parseRow(index: number): object {
+    if (!this.#hasTexts) this.#texts.use(this.#batch);
+    this.#hasTexts = true;
+    const { starts, ends } = this.#batch;
+    const record = new JsonRecord(this.#texts.text(starts[index]!, ends[index]!));
+    return Object.fromEntries(
+      this.#specs.map(({ name }, field) => [
+        name,
+        this.#convert(field, record.value(name), () => record.source(name)),
+      ]),
+    );
   }
 
   /** @param source Returns the value as it is written in the record. */
   #convert(field: number, value: unknown, source: () => string): unknown {
-    const name = this.#names[field]!;
-    const type = this.#types[field]!;
+    const { name, type, isOptional } = this.#specs[field]!;
     if (value === undefined || (value === null && type !== "json")) {
-      if (this.#isOptional[field]) return undefined;
+      if (isOptional) return undefined;
       throw missingField(name, value);
     }
     switch (type) {

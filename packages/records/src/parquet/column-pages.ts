@@ -11,7 +11,7 @@ import {
   withoutLossyAnnotation,
 } from "./convert-values.ts";
 import { DECOMPRESSORS } from "./decompressors.ts";
-import { pageValues, readerOf } from "./page-values.ts";
+import { type Numbers, numbers, pageValues, readerOf } from "./page-values.ts";
 
 /** An estimate of the heap that a value needs, in addition to its stored bytes. */
 export const VALUE_HEAP_BYTES = 64;
@@ -150,9 +150,9 @@ export class ColumnPages {
     const bytes = this.#decompress(stored, header.uncompressed_page_size);
     const values = pageValues(bytes, count, "PLAIN", decoder.element);
     if (bytes.length + count * VALUE_HEAP_BYTES <= this.#dictionaryHeapBytes) {
-      return convertedDictionary(
-        Array.from<unknown>(convertValues(values.slice(0, count), decoder)),
-      );
+      const converted = convertValues(values.slice(0, count), decoder);
+      if (Array.isArray(converted)) return convertedDictionary(converted);
+      return { count, lengths: undefined, pick: numbers(converted as Numbers).pick };
     }
     const { lengths } = values;
     return { count, lengths, pick: (indexes) => convertValues(values.pick(indexes), decoder) };

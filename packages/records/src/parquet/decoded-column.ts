@@ -86,3 +86,29 @@ export function numberOf({ kind, scale }: Column, value: unknown): number | unde
   // Both operands are exact, so the quotient is rounded as the digits would be. JSON has no -0.
   return number / divisor + 0;
 }
+
+/** Same as `numberOf` for a range of values, with NaN in place of undefined. */
+export function numbersOf(
+  column: Column,
+  values: ArrayLike<unknown>,
+  first: number,
+  into: Float64Array,
+): void {
+  const divisor = POWERS_OF_TEN[column.scale];
+  if (values instanceof BigInt64Array && column.kind !== "other" && divisor !== undefined) {
+    const halves = new Int32Array(values.buffer, values.byteOffset + 8 * first, 2 * into.length);
+    return fromHalves(halves, divisor, into);
+  }
+  for (let at = 0; at < into.length; at++) into[at] = numberOf(column, values[first + at]) ?? NaN;
+}
+
+/** Converts little-endian 64-bit integers without creating a bigint for each. */
+function fromHalves(halves: Int32Array, divisor: number, into: Float64Array): void {
+  for (let at = 0; at < into.length; at++) {
+    const low = halves[2 * at]!;
+    into[at] = low / divisor;
+    if (halves[2 * at + 1] === low >> 31) continue;
+    const number = (low >>> 0) + 2 ** 32 * halves[2 * at + 1]!;
+    into[at] = Math.abs(number) <= Number.MAX_SAFE_INTEGER ? number / divisor : NaN;
+  }
+}

@@ -19,7 +19,7 @@ export interface PageValues {
   readonly lengths?: Int32Array;
 }
 
-type Numbers = Int32Array | BigInt64Array | Float32Array | Float64Array;
+export type Numbers = Int32Array | BigInt64Array | Float32Array | Float64Array;
 
 const LENGTH_BYTES = 4;
 const INT96_BYTES = 12;
@@ -94,16 +94,33 @@ function widthOf({ type, type_length: length }: SchemaElement): number {
   return length;
 }
 
-function numbers(values: Numbers): PageValues {
+export function numbers(values: Numbers): PageValues {
   const SameType = values.constructor as new (length: number) => Numbers;
   return {
     slice: (start, end) => values.subarray(start, end),
     pick(indexes) {
       const picked = new SameType(indexes.length);
-      for (let at = 0; at < indexes.length; at++) picked[at] = values[indexes[at]!]!;
+      pickWords(wordsOf(values), indexes, values.BYTES_PER_ELEMENT === 8, wordsOf(picked));
       return picked;
     },
   };
+}
+
+function wordsOf({ buffer, byteOffset, byteLength }: Numbers): Int32Array {
+  return new Int32Array(buffer, byteOffset, byteLength / 4);
+}
+
+/** Copying words keeps this loop monomorphic, and creates no bigint. */
+function pickWords(
+  from: Int32Array,
+  indexes: Uint32Array,
+  isWide: boolean,
+  into: Int32Array,
+): void {
+  for (let at = 0; at < indexes.length; at++) {
+    if (isWide) into[2 * at + 1] = from[2 * indexes[at]! + 1]!;
+    into[isWide ? 2 * at : at] = from[isWide ? 2 * indexes[at]! : indexes[at]!]!;
+  }
 }
 
 function onDemand(valueAt: (index: number) => unknown): PageValues {

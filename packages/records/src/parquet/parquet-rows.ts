@@ -1,8 +1,9 @@
+import type { ColumnSource, Vector } from "../columns/vector.ts";
 import { JsonRecord } from "../json/json-record.ts";
 import { type LargeIntegers, parseJson, wouldBeRounded } from "../json/parse-json.ts";
 import { numberReader } from "../number.ts";
 import type { RecordBatch } from "../record-cutter.ts";
-import { type Column, numberOf } from "./decoded-column.ts";
+import { type Column, numberOf, numbersOf } from "./decoded-column.ts";
 import { type AddAliases, structAliases } from "./group-aliases.ts";
 import { MAX_EXACT_DIGITS } from "./json-encoder.ts";
 import type { LineOffsets } from "./line-offsets.ts";
@@ -75,6 +76,18 @@ export class DecodedRows {
     return this.layout.columns[at]!.constant ?? this.values[at]![row];
   }
 
+  /** Returns an upper bound for the size of every line, or Infinity if that needs encoding. */
+  maxLineBytes(): number {
+    const { columns, unbounded, fixedBytes } = this.layout;
+    let bytes = fixedBytes;
+    for (const at of unbounded) {
+      const { kind, constant } = columns[at]!;
+      if (kind === "other") return Infinity;
+      bytes += MAX_ESCAPED_BYTES * longest(constant === undefined ? this.values[at]! : [constant]);
+    }
+    return bytes;
+  }
+
   /** Returns a row as JSON, with a line end. */
   line(row: number): string {
     const { columns, prefixes } = this.layout;
@@ -97,7 +110,7 @@ export interface RowsOrigin {
  * without creating the line. They return undefined if that would be an error; `lines` then provides
  * the line and its place.
  */
-export class ParquetRows {
+export class ParquetRows implements ColumnSource {
   readonly count: number;
   /** No line of the batch is longer than this. */
   readonly maxLineBytes: number;
@@ -120,6 +133,12 @@ export class ParquetRows {
     this.#first = first;
     this.#layout = rows.layout;
     this.#texts = columns.map(() => []);
+    const lineBytes = first === 0 ? rows.maxLineBytes() : Infinity;
+    if (lineBytes * rows.count <= MAX_BATCH_BYTES) {
+      this.count = rows.count;
+      this.maxLineBytes = lineBytes;
+      return;
+    }
     let row = first;
     let maxLineBytes = 0;
     for (let batchBytes = 0; row < rows.count && batchBytes < MAX_BATCH_BYTES; row++) {
@@ -130,6 +149,37 @@ export class ParquetRows {
     }
     this.count = row - first;
     this.maxLineBytes = maxLineBytes;
+  }
+
+  decode(vectors: readonly Vector[], first: number, limit: number): number {
+    const count = Math.min(limit, this.count - first);
+    const row = this.#first + first;
+    for (const vector of vectors) {
+      vector.reserve(count);
+      const at = this.#layout.indexes.get(vector.name) ?? -1;
+      const column = this.#layout.columns[at];
+      const values = column?.name === undefined ? undefined : this.#rows.values[at];
+      if (vector.wantsNumbers) {
+        const numbers = vector.numbers.subarray(0, count);
+        if (values) numbersOf(column!, values, row, numbers);
+        else numbers.fill(NaN);
+      }
+      if (!vector.wantsTexts) continue;
+      const { texts } = vector;
+      if (column?.kind === "scalar" && Array.isArray(values)) {
+        for (let index = 0; index < count; index++) {
+          const value: unknown = values[row + index];
+          texts[index] = typeof value === "string" ? value : undefined;
+        }
+      } else {
+        texts.fill(undefined, 0, count);
+      }
+    }
+    return count;
+  }
+
+  otherText({ name }: Vector, index: number): string | undefined {
+    return this.text(name, index);
   }
 
   /** Same as `JsonRecord.text`. */
@@ -259,6 +309,14 @@ function largeInteger(value: bigint, digits: string, mode: LargeIntegers = "reje
   if (mode === "bigint") return value;
   if (mode === "text") return digits;
   return mode === "reject" && wouldBeRounded(digits) ? undefined : Number(value);
+}
+
+function longest(values: ArrayLike<unknown>): number {
+  let length = 0;
+  for (let at = 0; at < values.length; at++) {
+    length = Math.max(length, (values[at] as { readonly length?: number } | null)?.length ?? 0);
+  }
+  return length;
 }
 
 function unlessInvalid<T>(read: () => T): T | undefined {

@@ -5,19 +5,29 @@ import { format, pathOf } from "../workload.js";
 
 /** Calls `visit` with an array of the given columns for each row of a table. */
 export function forEachRow(table, columns, visit) {
-  return (format === "parquet" ? readParquet : readCsv)(pathOf(table), columns, visit);
+  return ({ csv: readCsv, jsonl: readJsonLines, parquet: readParquet })[format](pathOf(table), columns, visit);
+}
+
+export async function forEachLine(path, visit) {
+  const lines = createInterface({ input: createReadStream(path), crlfDelay: Infinity });
+  await once(lines.on("line", visit), "close");
+}
+
+function readJsonLines(path, columns, visit) {
+  return forEachLine(path, (line) => {
+    const row = JSON.parse(line);
+    visit(columns.map((name) => row[name]));
+  });
 }
 
 /** The files have no quoted fields, so splitting at commas is enough. */
-async function readCsv(path, columns, visit) {
-  const lines = createInterface({ input: createReadStream(path), crlfDelay: Infinity });
+function readCsv(path, columns, visit) {
   let indexes;
-  lines.on("line", (line) => {
+  return forEachLine(path, (line) => {
     const fields = line.split(",");
     if (indexes) visit(indexes.map((index) => fields[index]));
     else indexes = columns.map((name) => fields.indexOf(name));
   });
-  await once(lines, "close");
 }
 
 /** Reads one row group at a time. Dates become ISO 8601 strings, as they are in CSV. */

@@ -1,11 +1,24 @@
 /**
- * Locates selected fields in one JSON object, and only validates the others. This is
- * AssemblyScript, which `pnpm assemble` compiles. `scan` returns false for anything invalid or
- * unusual, and the caller then uses `JSON.parse`.
+ * Locates selected fields in JSON objects, and only validates the others.
  *
  * Each parsing function takes the address of a value's first byte. It returns the address after
  * the value, or 0 if it cannot parse it.
  */
+import {
+  CELL_BYTES,
+  clearCells,
+  EXACT,
+  FIELD_BYTES,
+  IRREGULAR,
+  JSON,
+  NAME,
+  NAME_LENGTH,
+  NEXT,
+  plainEnd,
+  REGULAR,
+  setCell,
+  textKind,
+} from "./cells";
 
 const SPACE: u8 = 0x20;
 const QUOTE: u8 = 0x22;
@@ -21,35 +34,7 @@ const CLOSE_LIST: u8 = 0x5d;
 const OPEN: u8 = 0x7b;
 const CLOSE: u8 = 0x7d;
 
-/** The kinds of value. Must match `Found` in `src/json/json-scanner.ts`. */
-const ABSENT: u32 = 0;
-const NUMBER: u32 = 1;
-const TEXT: u32 = 2;
-/** The same short string as in the previous record. */
-const SAME_TEXT: u32 = 3;
-/** Any other value, which the caller passes to `JSON.parse`. */
-const JSON: u32 = 4;
-
-/**
- * The size of a field's entry, followed by the offsets in it: the name and its length, the kind,
- * start and end of the value, the previous short string and its length, the numeric value, and the
- * next field in the same hash bucket.
- */
-const FIELD_BYTES: usize = 48;
-const NAME: usize = 0;
-const NAME_LENGTH: usize = 4;
-const FOUND: usize = 8;
-const START: usize = 12;
-const END: usize = 16;
-const LAST_LENGTH: usize = 20;
-const LAST: usize = 24;
-const VALUE: usize = 32;
-const NEXT: usize = 40;
-
-const BUCKETS: u32 = 64;
-
-const NO_LENGTH: u32 = u32.MAX_VALUE;
-
+const BUCKET_BITS: u32 = 9;
 const MAX_DEPTH: i32 = 64;
 /** A double represents every integer of this many digits exactly. */
 const MAX_DIGITS: usize = 15;
@@ -58,14 +43,17 @@ let fields: usize = 0;
 let fieldsEnd: usize = 0;
 /** A hash table of field names. Each bucket holds the address of its first field. */
 let buckets: usize = 0;
-/** The address at which the next unescaped copy of a string is written. */
-let unescaped: usize = 0;
+/** The cells of the current record. */
+let row: usize = 0;
+/** The entry of the next member if all members so far were the fields in their order, or 0. */
+let expected: usize = 0;
 
-/** Registers `count` field entries at `at`. `table` is zeroed memory for the hash buckets. */
-export function useFields(at: usize, count: i32, table: usize): void {
+/** Registers the names of `count` field entries at `at`. `table` is memory for the hash buckets. */
+export function useNames(at: usize, count: usize, table: usize): void {
   fields = at;
-  fieldsEnd = at + <usize>count * FIELD_BYTES;
+  fieldsEnd = at + count * FIELD_BYTES;
   buckets = table;
+  memory.fill(table, 0, 4 << BUCKET_BITS);
   for (let field = fields; field < fieldsEnd; field += FIELD_BYTES) {
     const bucket = table + bucketOf(<usize>load<u32>(field, NAME), load<u32>(field, NAME_LENGTH));
     store<u32>(field, load<u32>(bucket), NEXT);
@@ -73,17 +61,19 @@ export function useFields(at: usize, count: i32, table: usize): void {
   }
 }
 
-/** Scans the object in `[start, end)` into the field entries. Returns false on failure. */
-export function scan(start: usize, end: usize, spare: usize): bool {
-  for (let field = fields; field < fieldsEnd; field += FIELD_BYTES)
-    store<u32>(field, ABSENT, FOUND);
-  unescaped = spare;
-  const close = object(start, true, 0);
-  if (close != 0 && close <= end && afterSpaces(close) >= end) return true;
-  // The caller will not see these strings, so the next record must not refer back to them.
-  for (let field = fields; field < fieldsEnd; field += FIELD_BYTES)
-    store<u32>(field, NO_LENGTH, LAST_LENGTH);
-  return false;
+/** Fills a cell per field, and one flag, for each of the `count` pairs of addresses in `ranges`. */
+export function scanJson(ranges: usize, count: usize, cells: usize, flags: usize): void {
+  const fieldCount = (fieldsEnd - fields) / FIELD_BYTES;
+  for (let index: usize = 0; index < count; index++) {
+    const end = <usize>load<u32>(ranges + 8 * index, 4);
+    row = cells + index * fieldCount * CELL_BYTES;
+    expected = fields;
+    clearCells(row, fieldCount);
+    const close = object(load<u32>(ranges + 8 * index), true, 0);
+    const isValid = close != 0 && close <= end && afterSpaces(close) >= end;
+    if (!isValid) clearCells(row, fieldCount);
+    store<u8>(flags + index, !isValid ? IRREGULAR : expected == fieldsEnd ? EXACT : REGULAR);
+  }
 }
 
 function object(start: usize, isTopLevel: bool, depth: i32): usize {
@@ -101,6 +91,7 @@ function object(start: usize, isTopLevel: bool, depth: i32): usize {
     }
     at = afterSpaces(at + 1);
     const field = isTopLevel ? fieldOf(name, <u32>(nameEnd - name)) : 0;
+    if (isTopLevel) expected = field && field == expected ? field + FIELD_BYTES : 0;
     if (field) {
       at = readValue(field, at);
     } else if (load<u8>(at) == QUOTE) {
@@ -143,8 +134,10 @@ function fieldOf(name: usize, length: u32): usize {
 }
 
 function bucketOf(name: usize, length: u32): usize {
-  const first: u32 = length == 0 ? 0 : load<u8>(name);
-  return (<usize>((first + 7 * length) & (BUCKETS - 1))) << 2;
+  // Numbered names, such as c1 to c500, differ only at their ends.
+  const last: u32 =
+    length == 0 ? 0 : load<u32>(name + length - 4) >>> (length < 4 ? 32 - 8 * length : 0);
+  return (<usize>(((last + length) * 0x9e3779b1) >>> (32 - BUCKET_BITS))) << 2;
 }
 
 function isSame(field: usize, name: usize, length: u32): bool {
@@ -157,80 +150,27 @@ function isSame(field: usize, name: usize, length: u32): bool {
   return true;
 }
 
-/** Parses the value of a selected field, and records it in the field's entry. */
+/** Parses the value of a selected field into its cell. */
 function readValue(field: usize, start: usize): usize {
+  const cell = row + ((field - fields) / FIELD_BYTES) * CELL_BYTES;
   const first = load<u8>(start);
-  if (first == QUOTE) return readString(field, start);
-  if (first == MINUS || first - ZERO <= 9) {
-    const end = readNumber(field, start);
+  if (first == QUOTE) {
+    const end = plainEnd(start + 1);
+    if (load<u8>(end) == QUOTE) {
+      setCell(cell, textKind(field, start + 1, end), start + 1, end, NaN);
+      return end + 1;
+    }
+  } else if (first == MINUS || first - ZERO <= 9) {
+    const end = readNumber(cell, start);
     if (end) return end;
   }
   const end = skipValue(start, 1);
-  found(field, JSON, start, end);
+  setCell(cell, JSON, start, end, NaN);
   return end;
 }
 
-function found(field: usize, what: u32, start: usize, end: usize): void {
-  store<u32>(field, what, FOUND);
-  store<u32>(field, <u32>start, START);
-  store<u32>(field, <u32>end, END);
-}
-
-function readString(field: usize, quote: usize): usize {
-  const start = quote + 1;
-  let end = plainEnd(start);
-  if (load<u8>(end) == QUOTE) {
-    recordString(field, start, end);
-    return end + 1;
-  }
-  const text = unescaped;
-  let from = start;
-  while (load<u8>(end) == BACKSLASH) {
-    const escaped = load<u8>(end + 1);
-    if (escaped != BACKSLASH && escaped != QUOTE && escaped != SLASH) {
-      end = stringEnd(quote);
-      if (end) found(field, JSON, quote, end);
-      return end;
-    }
-    append(from, end);
-    // The escaped character starts the next run, even if it is a quote or a backslash.
-    from = end + 1;
-    end = plainEnd(end + 2);
-  }
-  if (load<u8>(end) != QUOTE) return 0;
-  append(from, end);
-  recordString(field, text, unescaped);
-  return end + 1;
-}
-
-/** Copies whole 16-byte blocks, which suits short runs. The next copy overwrites any excess. */
-function append(start: usize, end: usize): void {
-  let to = unescaped;
-  for (let at = start; at < end; at += 16) {
-    v128.store(to, v128.load(at));
-    to += 16;
-  }
-  unescaped += end - start;
-}
-
-function recordString(field: usize, start: usize, end: usize): void {
-  const length = <u32>(end - start);
-  let what = TEXT;
-  if (length <= 8) {
-    const text: u64 = length == 0 ? 0 : load<u64>(start) << ((8 - length) * 8);
-    const isLast = text == load<u64>(field, LAST) && length == load<u32>(field, LAST_LENGTH);
-    // If a name occurs twice, the caller never saw its first value.
-    if (isLast && load<u32>(field, FOUND) == ABSENT) what = SAME_TEXT;
-    store<u64>(field, text, LAST);
-    store<u32>(field, length, LAST_LENGTH);
-  } else {
-    store<u32>(field, NO_LENGTH, LAST_LENGTH);
-  }
-  found(field, what, start, end);
-}
-
 /** Parses a number of up to 15 digits without an exponent. Returns 0 for any other. */
-function readNumber(field: usize, start: usize): usize {
+function readNumber(cell: usize, start: usize): usize {
   const isNegative = load<u8>(start) == MINUS;
   const digits = start + <usize>isNegative;
   let at = digits;
@@ -258,8 +198,7 @@ function readNumber(field: usize, start: usize): usize {
   }
   const next = load<u8>(at) | 0x20;
   if (next == 0x65 || (isNegative && value == 0)) return 0;
-  store<f64>(field, isNegative ? -number : number, VALUE);
-  found(field, NUMBER, start, at);
+  setCell(cell, JSON, start, at, isNegative ? -number : number);
   return at;
 }
 
@@ -332,21 +271,6 @@ function isEscape(byte: u8): bool {
     byte == 0x72 ||
     byte == 0x74
   );
-}
-
-/** Returns the address of the next quote, backslash or control character. */
-function plainEnd(start: usize): usize {
-  let at = start;
-  let found: i32 = 0;
-  while (!found) {
-    const bytes = v128.load(at);
-    const isQuote = i8x16.eq(bytes, i8x16.splat(<i8>QUOTE));
-    const isBackslash = i8x16.eq(bytes, i8x16.splat(<i8>BACKSLASH));
-    const isControl = i8x16.lt_u(bytes, i8x16.splat(<i8>SPACE));
-    found = i8x16.bitmask(v128.or(v128.or(isQuote, isBackslash), isControl));
-    at += 16;
-  }
-  return at - 16 + ctz<i32>(found);
 }
 
 function afterSpaces(start: usize): usize {
