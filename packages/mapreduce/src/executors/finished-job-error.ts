@@ -18,10 +18,7 @@ export function finishedJobError(
   );
 }
 
-/**
- * Finds a `map` or `reduce` that has returned data and has produced nothing in any task. One task
- * cannot decide that, because `(x) => known.get(x) ?? write(x)` may write only in another task.
- */
+/** Finds a `map` or `reduce` that only returns its results, and has produced nothing in any task. */
 function returnedResultError(
   { maps, reduces }: TrackerState,
   splits: readonly { readonly source: number }[],

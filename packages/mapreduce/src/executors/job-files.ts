@@ -16,6 +16,8 @@ export interface JobFile {
   /** The URL against which its imports are resolved. */
   readonly location: string;
   readonly digest: string;
+  /** The URLs of the files that it may import. */
+  readonly imports: readonly string[];
 }
 
 /**
@@ -30,8 +32,9 @@ export function jobFiles(entry: string): ReadonlyMap<string, JobFile> {
     const location = realUrl(url);
     const contents = contentsOf(url, location.endsWith(".json"));
     if (contents === undefined) continue;
-    files.set(url, { location, digest: contents.digest });
-    for (const imported of importedFiles(contents.code, location)) urls.add(imported);
+    const imports = importedFiles(contents.code, location);
+    files.set(url, { location, digest: contents.digest, imports });
+    for (const imported of imports) urls.add(imported);
   }
   return files;
 }

@@ -3,12 +3,8 @@ import { KEEP_EXTERNAL } from "@quorate/runtime/package-files/internal";
 import { isChain, type Chain } from "../job/chain.ts";
 import { isJob, type Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
-import {
-  type JobVersion,
-  loadRelease,
-  rejectEditedModules,
-  requireVersion,
-} from "./job-version.ts";
+import { type JobVersion, loadRelease, requireVersion } from "./job-version.ts";
+import { loadUnlessEdited } from "./loaded-files.ts";
 import { loadModule } from "./load-module.ts";
 
 /** Identifies a job as plain data. Code cannot be sent, so each worker loads the module. */
@@ -47,8 +43,7 @@ export function loadToPlan(
   args: object | undefined,
 ): Promise<Job | Chain> {
   return loadRelease(module, version, async (url) => {
-    rejectEditedModules(url);
-    const loaded = await loadJobModule(url, args);
+    const loaded = await loadUnlessEdited(url, () => loadJobModule(url, args));
     requireVersion(url, version);
     return loaded;
   });

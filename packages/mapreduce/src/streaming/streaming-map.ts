@@ -36,7 +36,7 @@ async function mapToPairs(job: ReduceJob, source: number, task: StreamingTask): 
     emitBytes: (bytes, start, end, value) => writer.writeBytes(bytes, start, end, value),
   };
   const { map } = job.sources[source]!;
-  const watch = new MistakeWatch(job, "map");
+  const watch = new MistakeWatch(job, source);
   let hasOutput = false;
   await mapRecords(job, source, task, {
     map(record) {
@@ -62,7 +62,7 @@ async function mapToOutput(job: MapJob, source: number, task: StreamingTask): Pr
   const { conf, context, output } = task;
   const writer = outputToLines(job.output, conf, output.lines);
   const staged: unknown[] = [];
-  const watch = new MistakeWatch(job, "map");
+  const watch = new MistakeWatch(job, source);
   let hasOutput = false;
   const write = (record: unknown, second?: unknown, third?: unknown): void => {
     watch.checkWrite(record, second, third);

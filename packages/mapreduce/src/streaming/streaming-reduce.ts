@@ -56,7 +56,7 @@ class LineReducer {
     this.#job = job;
     this.#task = task;
     this.#writer = outputToLines(job.output, conf, output.lines);
-    this.#watch = new MistakeWatch(job, "reduce");
+    this.#watch = new MistakeWatch(job);
     this.#write = (record, second?: unknown, third?: unknown) => {
       this.#watch.checkWrite(record, second, third);
       this.#hasOutput = true;
@@ -99,9 +99,14 @@ class LineReducer {
     this.#group.readKey(sink);
     const start = this.#keyStart(sink);
     const key = this.#job.key.read(sink.bytes, start, sink.length);
-    const values = new SpooledValues(this.#spool, this.#decode, this.#watch.onSecondIteration);
+    const values = new SpooledValues(this.#spool, this.#decode);
     try {
-      const result = this.#job.reduce(key, values, this.#write, this.#task.context);
+      const result = this.#job.reduce(
+        key,
+        this.#watch.valuesOf(values),
+        this.#write,
+        this.#task.context,
+      );
       this.#watch.checkResult(result);
     } catch (error) {
       throw reduceFailure(error, key);
@@ -137,25 +142,18 @@ class LineReducer {
   };
 }
 
-/** The values of one group. As in a local run, a loop that stops early leaves the rest readable. */
+/** The values of one group. */
 class SpooledValues implements IterableIterator<unknown> {
   readonly #encoded: Iterator<Uint8Array>;
   readonly #decode: (bytes: Uint8Array) => unknown;
-  readonly #onSecondIteration: () => void;
   #isDone = false;
 
-  constructor(
-    spool: GroupSpool,
-    decode: (bytes: Uint8Array) => unknown,
-    onSecondIteration: () => void,
-  ) {
+  constructor(spool: GroupSpool, decode: (bytes: Uint8Array) => unknown) {
     this.#encoded = spool.values()[Symbol.iterator]();
     this.#decode = decode;
-    this.#onSecondIteration = onSecondIteration;
   }
 
   [Symbol.iterator](): this {
-    if (this.#isDone) this.#onSecondIteration();
     return this;
   }
 

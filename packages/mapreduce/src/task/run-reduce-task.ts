@@ -99,6 +99,7 @@ async function reduceAll(reducer: Reducer, environment: TaskEnvironment): Promis
 /** Calls the job's `reduce` for one key after another. */
 class Reducer {
   readonly watch: MistakeWatch;
+  readonly #iterable: Iterable<unknown>;
   readonly #job: ReduceJob;
   readonly #groups: GroupedMerge;
   readonly #values: GroupValues<unknown>;
@@ -121,7 +122,7 @@ class Reducer {
     { onLargeGroup, options }: TaskEnvironment,
   ) {
     this.#job = job;
-    this.watch = new MistakeWatch(job, "reduce");
+    this.watch = new MistakeWatch(job);
     this.#onLargeGroup = onLargeGroup;
     this.#groups = new GroupedMerge(merge, {
       groupEnd: job.sort && endOfEscaped,
@@ -131,7 +132,8 @@ class Reducer {
       },
     });
     const codec = shuffleCodec(job, options);
-    this.#values = new GroupValues(this.#groups, codec, this.watch.onSecondIteration);
+    this.#values = new GroupValues(this.#groups, codec);
+    this.#iterable = this.watch.valuesOf(this.#values);
     this.#context = context;
     this.#write = (record, second?: unknown, third?: unknown) => {
       this.watch.checkWrite(record, second, third);
@@ -167,9 +169,8 @@ class Reducer {
         ? readEscaped(codec, bytes, 0, length, this.#scratch)
         : codec.read(bytes, 0, length);
       this.#key = key;
-      values.startGroup();
       try {
-        this.watch.checkResult(reduce(key, values, this.#write, this.#context));
+        this.watch.checkResult(reduce(key, this.#iterable, this.#write, this.#context));
       } catch (error) {
         if (!values.failure && !this.#failure) throw reduceFailure(error, key);
       }
@@ -186,27 +187,20 @@ function withKey(error: MapReduceError, key: unknown): MapReduceError {
 }
 
 /** Iterates over the values of the current group, and decodes each on demand. */
-class GroupValues<V> implements Iterable<V>, Iterator<V> {
+class GroupValues<V> implements IterableIterator<V> {
   readonly #groups: GroupedMerge;
   readonly #codec: Codec<V>;
-  readonly #onSecondIteration: () => void;
   /** Reused for all values: a consumer reads a result before it requests the next. */
   readonly #result: { done: boolean; value: V } = { done: false, value: undefined as V };
   /** An error from reading the runs. It fails the task even if `reduce` catches it. */
   failure: { readonly error: unknown } | undefined;
 
-  constructor(groups: GroupedMerge, codec: Codec<V>, onSecondIteration: () => void) {
+  constructor(groups: GroupedMerge, codec: Codec<V>) {
     this.#groups = groups;
     this.#codec = codec;
-    this.#onSecondIteration = onSecondIteration;
   }
 
-  startGroup(): void {
-    this.#result.done = false;
-  }
-
-  [Symbol.iterator](): Iterator<V> {
-    if (this.#result.done) this.#onSecondIteration();
+  [Symbol.iterator](): this {
     return this;
   }
 

@@ -87,11 +87,16 @@ describe.each([
   ["on Hadoop Streaming", runStreaming],
 ])("a job that runs %s", (_, run) => {
   it.each<[string, Changes]>([
-    ["a second argument", { reduce: (key, __, write) => untyped(write)(key, 0) }],
+    ["a second argument", { reduce: (key, __, write) => untyped(write)(key, 1) }],
+    ["a second argument", { reduce: (key, __, write) => untyped(write)(key, "value") }],
     ["a second argument", { reduce: (key, __, write) => untyped(write)(key, 0, [1]) }],
     ["call write(record)", { reduce: (key) => [key, 1] }],
-    ["call pairs.emit", { map: () => [["k", 1]] }],
+    ["call pairs.emit", { map: (record) => [[record.text(), 1]] }],
     ["values again", { reduce: (__, values, write) => write([[...values], [...values]]) }],
+    [
+      "values again",
+      { reduce: (__, values, write) => write([Iterator.from(values).next(), [...values]]) },
+    ],
     ["with its columns (b)", { ...writing({ a: 1 }), output: csvOutput({ columns: ["b"] }) }],
     ["a value of type Set", emitting(new Set([1]))],
     ['NaN in the property "a"', emitting({ a: [Number.NaN] })],
@@ -116,15 +121,36 @@ describe.each([
   it("accepts correct calls that look similar", async () => {
     const vector = Object.assign(Object.create({ *[Symbol.iterator]() {} }), { x: 1 });
     const reduce: Changes["reduce"] = (__, values, write) => {
-      const [first] = values;
-      new Set([first]).forEach(write);
-      return [...values, { a: null, b: {}, c: new Date(0), d: undefined }, vector].map(write);
+      const iterator = Iterator.from(values);
+      new Set([iterator.next().value]).forEach(write);
+      return [...iterator, { a: null, b: {}, c: new Date(0), d: undefined }, vector].map(write);
     };
     const objects = '{"a":null,"b":{},"c":"1970-01-01T00:00:00.000Z"}\n{"x":1}';
     expect(await run(jobWith({ reduce }))).toBe(`"3"\n"1"\n"2"\n${objects}\n`);
     const selectsNothing: Changes["reduce"] = (__, values, write) =>
       [...values].map((value) => value === "4" && write(value));
     expect(await run(jobWith({ reduce: selectsNothing }))).toBe("");
+    const takesTwo: Changes["reduce"] = (__, values, write) => {
+      Iterator.from(values).take(2).forEach(write);
+      new Map([
+        [1, "a"],
+        [2, "b"],
+      ])
+        .values()
+        .forEach(write);
+    };
+    expect(await run(jobWith({ reduce: takesTwo }))).toBe('"3"\n"1"\n"a"\n"b"\n');
+  });
+
+  it("accepts a function that returns values on a day when it has nothing to write", async () => {
+    let skipped = 0;
+    const map: Changes["map"] = (record, pairs) =>
+      record.text() === "4" ? pairs.emit("k", 1) : ++skipped;
+    expect(await run(jobWith({ map }))).toBe("");
+    const reduce: Changes["reduce"] = (key, __, write) =>
+      key === "other" ? write(key) : ++skipped;
+    expect(await run(jobWith({ reduce }))).toBe("");
+    expect(await run(jobWith({ reduce: (...all) => reduce(...all) }))).toBe("");
   });
 });
 
@@ -149,7 +175,7 @@ describe("a map that returns values", () => {
       name: "test",
       input: [
         { input, map: (_, pairs) => pairs.emit("k", 1) },
-        { input, map: () => [["k", 1]] },
+        { input, map: (record) => [[record.text(), 1]] },
       ],
       key: utf8,
       value: json(),

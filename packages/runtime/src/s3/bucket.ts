@@ -61,10 +61,13 @@ export class S3Bucket {
     for (let mayMove = this.#options.followsRegion; ;) {
       if (this.#signal?.aborted) throw this.#signal.reason;
       const client = await this.#connection.client();
-      const call = client[operation] as (input: object, options: object) => Promise<never>;
+      const call = client[operation] as (input: object, options: object) => Promise<object>;
       try {
         const request = { ...input, Bucket: this.#options.bucket };
-        return await call.call(client, request, { abortSignal: this.#signal });
+        const output = await call.call(client, request, { abortSignal: this.#signal });
+        // A completion sends status 200 before it knows its result. The SDK misses some errors there.
+        if (operation !== "completeMultipartUpload" || "ETag" in output) return output as never;
+        throw new Error("the response reports no result");
       } catch (error) {
         const region = mayMove && otherRegionOf(error as SdkError);
         if (region) this.#connection.moveTo(region);

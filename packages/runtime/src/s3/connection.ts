@@ -3,18 +3,21 @@ import { messageOf } from "../options/index.ts";
 import type { Advice } from "./advice.ts";
 import { type S3Credentials, validCredentials } from "./credentials.ts";
 import { S3Error } from "./s3-error.ts";
+import { CLASSIFY_ERRORS } from "./sdk-errors.ts";
 
 const DEFAULT_TIMEOUT_MS = 60_000;
+export const DEFAULT_REGION: string = "us-east-1";
 
 /** Imports `@aws-sdk/client-s3`, which is an optional peer of the calling package. */
 export type LoadSdk = () => Promise<Pick<typeof Sdk, "S3">>;
 
 export interface BucketOptions {
   readonly bucket: string;
-  /** Undefined for Amazon S3. */
+  /** Undefined for the profile's endpoint, or else Amazon S3. */
   readonly endpoint: string | undefined;
   readonly isPathStyle: boolean;
-  readonly region: string;
+  /** Undefined for the profile's region, or else the default. */
+  readonly region: string | undefined;
   /** Whether requests move to the region that the server names. */
   readonly followsRegion: boolean;
   /** Undefined for the SDK's default chain: the environment, a profile or a role. */
@@ -28,7 +31,7 @@ export interface BucketOptions {
 /** The SDK's client for one bucket. The SDK is loaded at the first request. */
 export class Connection {
   readonly #options: BucketOptions;
-  #region: string;
+  #region: string | undefined;
   #client: Promise<Sdk.S3> | undefined;
   #credentials: S3Credentials | undefined;
 
@@ -62,11 +65,11 @@ export class Connection {
     const { endpoint, isPathStyle, credentials, loadSdk } = this.#options;
     const { timeoutMs = DEFAULT_TIMEOUT_MS } = this.#options;
     const { S3 } = await loadSdk().catch(throwNoSdk);
+    this.#region ??= await new S3({}).config.region().catch(() => DEFAULT_REGION);
     return new S3({
       region: this.#region,
       // The SDK rejects an endpoint together with either setting, which a profile may contain.
       ...(endpoint && { endpoint, useFipsEndpoint: false, useDualstackEndpoint: false }),
-      ignoreConfiguredEndpointUrls: true,
       forcePathStyle: isPathStyle,
       // The SDK caches credentials until they expire.
       ...(credentials && {
@@ -74,6 +77,7 @@ export class Connection {
       }),
       // `Attempts` retries instead, because the SDK repeats no response that breaks off.
       maxAttempts: 1,
+      retryStrategy: CLASSIFY_ERRORS,
       requestHandler: { connectionTimeout: timeoutMs, socketTimeout: timeoutMs },
       // Many compatible servers reject the newer checksums. Uploads have a Content-MD5.
       requestChecksumCalculation: "WHEN_REQUIRED",

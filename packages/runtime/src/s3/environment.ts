@@ -1,5 +1,8 @@
+import { existsSync } from "node:fs";
+import { homedir } from "node:os";
+import { join } from "node:path";
 import { VARIABLE_ADVICE } from "./advice.ts";
-import type { BucketOptions, LoadSdk } from "./connection.ts";
+import { type BucketOptions, DEFAULT_REGION, type LoadSdk } from "./connection.ts";
 import type { S3Credentials } from "./credentials.ts";
 import { type Addressing, isPathStyle, S3_ADDRESSING, S3_BUCKET, S3_ENDPOINT } from "./location.ts";
 import { S3Error, validate } from "./s3-error.ts";
@@ -7,13 +10,18 @@ import { S3Error, validate } from "./s3-error.ts";
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * Configures a bucket from AWS's environment variables. Without an endpoint, it is in Amazon S3,
- * and its requests follow it to its region.
+ * Configures a bucket from AWS's environment variables, and leaves the rest to the SDK, which reads
+ * the profile. Unless a variable names an endpoint, requests follow the bucket to its region.
  *
  * @throws {S3Error} `invalid-option`.
  */
 export function bucketIn(env: Environment, bucket: string, loadSdk: LoadSdk): BucketOptions {
-  const region = firstSet(env, "AWS_REGION", "AWS_DEFAULT_REGION") ?? "us-east-1";
+  // Without a profile, the SDK would wait for the metadata service of EC2 to name a region.
+  const hasProfiles = existsSync(
+    firstSet(env, "AWS_CONFIG_FILE") ?? join(homedir(), ".aws", "config"),
+  );
+  const region =
+    firstSet(env, "AWS_REGION", "AWS_DEFAULT_REGION") ?? (hasProfiles ? undefined : DEFAULT_REGION);
   const endpoint = firstSet(env, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
   const addressing = firstSet(env, "QUORATE_S3_ADDRESSING") as Addressing | undefined;
   validate.argument("bucket", bucket, S3_BUCKET);

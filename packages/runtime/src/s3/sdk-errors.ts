@@ -1,4 +1,5 @@
 /** Converts the errors of the SDK and of the network. */
+import type { S3ClientConfig } from "@aws-sdk/client-s3";
 import { type Advice, adviceFor, isOtherRegion } from "./advice.ts";
 import { S3Error, type S3ErrorCode } from "./s3-error.ts";
 
@@ -14,9 +15,22 @@ export interface SdkError extends NodeJS.ErrnoException {
   };
 }
 
-/** The error codes that decide the kind of an error, whatever the HTTP status. */
+/** The errors that the SDK would have retried. */
+const transientErrors = new WeakSet<object>();
+
+/** A retry strategy that only records the SDK's verdict on each error. */
+export const CLASSIFY_ERRORS: NonNullable<S3ClientConfig["retryStrategy"]> = {
+  acquireInitialRetryToken: async () => ({ getRetryCount: () => 0, getRetryDelay: () => 0 }),
+  async refreshRetryTokenForRetry(_token, { error, errorType }) {
+    if (error && (errorType === "TRANSIENT" || errorType === "THROTTLING"))
+      transientErrors.add(error);
+    throw new Error("the caller retries");
+  },
+  recordSuccess() {},
+};
+
+/** The error codes of S3 whose kind the SDK does not know, whatever the HTTP status. */
 const KINDS: ReadonlyMap<string, S3ErrorCode> = new Map([
-  ["RequestTimeout", "unavailable"],
   ["OperationAborted", "unavailable"],
   ["ConditionalRequestConflict", "unavailable"],
   // The request body was corrupted in transit.
@@ -65,7 +79,11 @@ export function s3ErrorOf(request: string, error: SdkError, advice: Advice): S3E
   if (error.$metadata?.clockSkewCorrected) return new S3Error("unavailable", message, { reason });
   const remedy = adviceFor(reason, advice);
   if (remedy === undefined) {
-    return new S3Error(KINDS.get(reason) ?? kindOf(status), message, { reason });
+    return new S3Error(
+      KINDS.get(reason) ?? (transientErrors.has(error) ? "unavailable" : kindOf(status)),
+      message,
+      { reason },
+    );
   }
   const region = otherRegionOf(error);
   return new S3Error("refused", `${message}. ${remedy}${region ? ` (${region})` : ""}`, { reason });
@@ -85,5 +103,5 @@ function reasonOf({ Code, $response }: SdkError): string {
 
 function kindOf(status: number): S3ErrorCode {
   if (status === 404) return "not-found";
-  return status === 429 || (status >= 500 && status !== 501) ? "unavailable" : "refused";
+  return status === 408 || (status >= 500 && status !== 501) ? "unavailable" : "refused";
 }

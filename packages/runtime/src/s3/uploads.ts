@@ -52,7 +52,7 @@ export async function completeUpload(
 ): Promise<void> {
   const Parts = etags.map((ETag, at) => ({ ETag, PartNumber: at + 1 }));
   const input = { Key: key, UploadId: uploadId, MultipartUpload: { Parts } };
-  etagOf(bucket, await bucket.send("completeMultipartUpload", input));
+  await bucket.send("completeMultipartUpload", input);
 }
 
 /** Deletes the parts. The request names the upload's ID, so it cannot delete a completed object. */

@@ -40,7 +40,17 @@ export function threadProgram(
   if (!url.endsWith(".ts")) {
     const program = new URL(built, url);
     if (createError) checkPackageFile(program, createError);
-    return { program, options: {} };
+    return { program: hasInputType() ? importerOf(program) : program, options: {} };
   }
   return { program: new URL(source, url), options: { execArgv: ["--conditions=@quorate/source"] } };
+}
+
+/** A thread inherits this flag, with which Node.js refuses to start from a file. */
+function hasInputType(): boolean {
+  return /--input[-_]type/.test([...process.execArgv, process.env["NODE_OPTIONS"]].join(" "));
+}
+
+function importerOf(program: URL): URL {
+  const source = `import ${JSON.stringify(program.href)};`;
+  return new URL(`data:text/javascript,${encodeURIComponent(source)}`);
 }
