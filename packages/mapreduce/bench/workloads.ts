@@ -25,7 +25,13 @@ export const WORKLOADS: readonly Workload[] = [
   { title: "inverted index without combine", ...INDEX },
   { title: "inverted index with combine", ...INDEX, combines: true },
   { title: "PageRank", program: "page-rank", format: "csv", key: ["page"] },
-  { title: "PageRank with stored rounds", program: "page-rank", format: "csv", storesRounds: true, key: ["page"] },
+  {
+    title: "PageRank with stored rounds",
+    program: "page-rank",
+    format: "csv",
+    storesRounds: true,
+    key: ["page"],
+  },
 ];
 
 /** Jobs that test the cost per file, per field and per partition. They read only local files. */

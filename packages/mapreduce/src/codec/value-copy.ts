@@ -144,9 +144,13 @@ function copyObject(object: object, report: CopyReport, depth: number): unknown 
   let indexSlots = 0;
   for (const name in copy) {
     const original = copy[name];
-    const member = copyJson(original, report, depth);
-    if (member === NOT_COPIED) return NOT_COPIED;
-    if (typeof original !== "number") copy[name] = member;
+    if (typeof original === "number" && original !== 0 && Number.isFinite(original)) {
+      report.bytes += (original | 0) === original ? SLOT_BYTES : FLOAT_BYTES;
+    } else {
+      const member = copyJson(original, report, depth);
+      if (member === NOT_COPIED) return NOT_COPIED;
+      if (typeof original !== "number") copy[name] = member;
+    }
     report.bytes += PROPERTY_BYTES + 2 * name.length;
     if (name.charCodeAt(0) > LAST_DIGIT) continue;
     // Integer keys are enumerated in ascending order.

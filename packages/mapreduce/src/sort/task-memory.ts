@@ -21,7 +21,7 @@ export class TaskMemory {
   }
 }
 
-/** The division of a task's memory, in bytes. The remainder is for input and output buffers. */
+/** The division of a task's memory, in bytes. The remainder is for buffers and vectors. */
 export interface MemoryShares {
   /** For the combine table, the sort buffer, or the blocks of the runs being merged. */
   readonly pairs: number;
@@ -34,11 +34,15 @@ export interface MemoryShares {
 const MIN_TASK_BYTES = 16 * 1_024;
 
 const MAX_BLOCK_BYTES = 256 * 1_024;
+/** The most that the vectors of a thread, its scanner and their strings take. */
+const VECTOR_BYTES = 6 * 2 ** 20;
 
 export function memoryShares(memoryBytes: number): MemoryShares {
   const memory = Math.max(MIN_TASK_BYTES, memoryBytes);
+  // A small task gives up less, so that two of its largest pairs still fit.
+  const vectors = Math.min(VECTOR_BYTES, Math.max(0, (memory - VECTOR_BYTES) / 3));
   return {
-    pairs: 8 * Math.floor((memory * 0.75) / 8),
+    pairs: 8 * Math.floor((memory * 0.75 - vectors) / 8),
     block: Math.min(MAX_BLOCK_BYTES, Math.floor(memory / 64)),
     pair: Math.floor(memory / 8),
   };

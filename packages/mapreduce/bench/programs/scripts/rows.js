@@ -5,7 +5,11 @@ import { format, pathOf } from "../workload.js";
 
 /** Calls `visit` with an array of the given columns for each row of a table. */
 export function forEachRow(table, columns, visit) {
-  return ({ csv: readCsv, jsonl: readJsonLines, parquet: readParquet })[format](pathOf(table), columns, visit);
+  return { csv: readCsv, jsonl: readJsonLines, parquet: readParquet }[format](
+    pathOf(table),
+    columns,
+    visit,
+  );
 }
 
 export async function forEachLine(path, visit) {
