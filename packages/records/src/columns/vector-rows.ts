@@ -82,7 +82,7 @@ function builderOf(vectors: readonly Vector[]): Builder {
   });
   try {
     const source = `return (vectors, at, other) => ({ ${members.join()} });`;
-    // oxlint-disable-next-line no-new-func -- the names are the only input, and are quoted
+    // oxlint-disable-next-line typescript/no-implied-eval -- the names are the only input, and are quoted
     return new Function("numberIn", source)(numberIn) as Builder;
   } catch {
     return buildSlowly; // The process forbids generated code.

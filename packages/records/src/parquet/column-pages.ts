@@ -152,7 +152,8 @@ export class ColumnPages {
     if (bytes.length + count * VALUE_HEAP_BYTES <= this.#dictionaryHeapBytes) {
       const converted = convertValues(values.slice(0, count), decoder);
       if (Array.isArray(converted)) return convertedDictionary(converted);
-      return { count, lengths: undefined, pick: numbers(converted as Numbers).pick };
+      const typed = numbers(converted as Numbers);
+      return { count, lengths: undefined, pick: (indexes) => typed.pick(indexes) };
     }
     const { lengths } = values;
     return { count, lengths, pick: (indexes) => convertValues(values.pick(indexes), decoder) };

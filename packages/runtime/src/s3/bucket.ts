@@ -66,7 +66,7 @@ export class S3Bucket {
         const request = { ...input, Bucket: this.#options.bucket };
         const output = await call.call(client, request, { abortSignal: this.#signal });
         // A completion sends status 200 before it knows its result. The SDK misses some errors there.
-        if (operation !== "completeMultipartUpload" || "ETag" in output) return output as never;
+        if (operation !== "completeMultipartUpload" || "ETag" in output) return output;
         throw new Error("the response reports no result");
       } catch (error) {
         const region = mayMove && otherRegionOf(error as SdkError);
