@@ -10,7 +10,7 @@ const floatBytes = new Uint8Array(float.buffer);
 
 /**
  * For `json()`, returns a codec that delivers the same values, but does not print and parse the
- * digits of a value that is a number. Its bytes are not a stable format, so they must not leave the
+ * digits of a value such as 12.34 or 1/3. Its bytes are not a stable format, so they must not leave the
  * process's temporary files. Any other codec is returned as it is.
  */
 export function withBinaryFractions(codec: Codec<unknown>): Codec<unknown> {
@@ -18,7 +18,7 @@ export function withBinaryFractions(codec: Codec<unknown>): Codec<unknown> {
   return {
     name: codec.name,
     write(value, into) {
-      if (!isExactInJson(value)) return codec.write(value, into);
+      if (!isFraction(value)) return codec.write(value, into);
       float[0] = value;
       into.reserve(1 + FLOAT_BYTES);
       into.bytes[into.length++] = MARKER;
@@ -32,7 +32,7 @@ export function withBinaryFractions(codec: Codec<unknown>): Codec<unknown> {
   };
 }
 
-/** False for the numbers that JSON changes: -0, NaN and the infinities. */
-function isExactInJson(value: unknown): value is number {
-  return Number.isFinite(value) && !Object.is(value, -0);
+/** False for the numbers that JSON changes, and for integers, whose text is usually shorter. */
+function isFraction(value: unknown): value is number {
+  return Number.isFinite(value) && !Number.isInteger(value);
 }

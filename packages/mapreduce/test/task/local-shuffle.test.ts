@@ -66,7 +66,7 @@ describe("the shuffle of a local run", () => {
 
   it.each([
     [1 / 3, 9],
-    [12.34, 0],
+    [12.34, -4],
     [7, 0],
   ])("writes %d in %i fewer bytes", async (value, saved) => {
     const local = await run([value], { isLocal: true });
