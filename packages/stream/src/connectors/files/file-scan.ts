@@ -299,7 +299,8 @@ function mayBeCopyOf(file: SeenFile, inspection: Inspection, isRecent: boolean):
     const isRotation = knownLogs.has(log) && /0000|\.0/.test(shapeOf(name));
     if (!isEarlier && (!isSelected || isRotation)) names.add(log);
   }
-  for (const log of isRecent && logs.length === 0 && !grown.has(name) ? grown : [])
+  const isUnrelated = !grown.has(name) && !logs.some((log) => knownLogs.has(log));
+  for (const log of isRecent && isUnrelated ? grown : [])
     if (shapeOf(log) !== shapeOf(name)) names.add(log);
   return names;
 }
