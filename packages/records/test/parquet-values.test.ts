@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { numbersOf, storedColumn } from "../src/parquet/decoded-column.ts";
 import { pageValues } from "../src/parquet/page-values.ts";
 import {
   converted,
@@ -24,6 +25,21 @@ describe("a date or timestamp has the text that Date and BigInt give", () => {
     await fc.assert(property, RUNS);
   });
 });
+
+it.each([0, 2])(
+  "a 64-bit decimal of scale %i is the number of its digits, or NaN",
+  async (scale) => {
+    const element = { name: "v", type: "INT64", converted_type: "DECIMAL", precision: 18, scale };
+    const column = storedColumn("v", { element, children: [], count: 1, path: ["v"] }, false);
+    const property = fc.property(integers(64, [2n ** 31n, -(2n ** 31n)]), (value) => {
+      const numbers = new Float64Array(1);
+      numbersOf(column, BigInt64Array.of(1n, 2n, value).subarray(1), 1, numbers);
+      const isExact = Number.isSafeInteger(Number(value));
+      expect(numbers[0]).toBe(isExact ? Number(`${value}e-${scale}`) : NaN);
+    });
+    await fc.assert(property, RUNS);
+  },
+);
 
 it("formats a UUID as its hexadecimal digits in five groups", async () => {
   const property = fc.property(fc.uint8Array({ minLength: 16, maxLength: 16 }), (bytes) => {

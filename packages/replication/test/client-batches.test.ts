@@ -85,6 +85,32 @@ test.each([true, false])(
   },
 );
 
+test("a batch that may be applied is applied once, although a later attempt is refused", async () => {
+  const applied = new Map();
+  const failures = [true, false];
+  const { echoAll } = clientOf({
+    node(request) {
+      applied.getOrInsert(request.sequence, request.calls);
+      return failures.length > 0 ? retry(failures.shift()) : current(request);
+    },
+  });
+  expect(await echoAll()).toEqual(NUMBERS);
+  expect([...applied.values()].flat().map(([, [n]]) => n)).toEqual(NUMBERS);
+});
+
+test.each([0, 50])("calls keep their order if a node runs only %i of a batch", async (count) => {
+  const applied = [];
+  const { echoAll } = clientOf({
+    node({ sequence, calls }) {
+      const ran = sequence === 1 ? calls.slice(0, count) : calls;
+      applied.push(...ran.map(([, [n]]) => n));
+      return ran.length > 0 ? current({ calls: ran }) : retry(false);
+    },
+  });
+  expect(await echoAll()).toEqual(NUMBERS);
+  expect(applied).toEqual(NUMBERS);
+});
+
 test("each call times out at its own deadline", async () => {
   const { clock, calls } = clientOf({ node: () => new Promise(() => {}) }, 1_000);
   const failures = [0, 300, 300, 2_000].map(async (startMs) => {

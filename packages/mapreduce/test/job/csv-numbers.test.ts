@@ -28,6 +28,11 @@ it("reads numbers by the delimiter of their own file", async () => {
   expect(await totals([COMMAS, semicolons])).toEqual([291.072, 1250.5, 1250.5, 7.5]);
 });
 
+it("finds a column by the header of its own file", async () => {
+  const texts = ["Order Total,Tax\n1,2\n", "Tax,Order Total\n3,4\n"];
+  expect(await totals(texts)).toEqual([1, 4]);
+});
+
 it("rejects a point before three digits in a file with semicolons, until decimal is set", async () => {
   const texts = [COMMAS, "Ort;Order Total\nBonn;291.072\n"];
   await expect(totals(texts)).rejects.toThrow("could be a fraction or thousands");

@@ -105,6 +105,46 @@ it.each<[string, string, (disk: SimulatedDisk) => void]>([
   expect(runs.committed).toEqual(["a", "b"]);
 });
 
+it.each(["utf8", "utf16le"] as const)(
+  "the last line of a log in %s is read after a rename to a name that is not selected",
+  async (encoding) => {
+    const runs = new Runs(SELECTIONS.extension);
+    runs.disk.write("job.log", Buffer.from("\ufeffa\nb", encoding));
+    await runs.run({});
+    runs.disk.rename("job.log", "job.done");
+    await runs.run({});
+    expect(runs.committed).toEqual(["a", "b"]);
+  },
+);
+
+it.each(["job-2026-05-02.log", "job-2026-05-02.log.gz"])(
+  "%s is read in full although it starts with the previous day's log, which was cleared",
+  async (name) => {
+    const runs = new Runs({});
+    runs.disk.write("job-2026-05-01.log", "a\n");
+    await runs.run({});
+    runs.disk.write(name, name.endsWith(".gz") ? gzipSync("a\nb\n") : "a\nb\n");
+    runs.disk.write("job-2026-05-01.log", "");
+    await runs.run({});
+    expect(runs.committed).toEqual(["a", "a", "b"]);
+  },
+);
+
+it("an archive continues its log, and not the namesake that had only the header", async () => {
+  const runs = new Runs(SELECTIONS.names);
+  const { disk } = runs;
+  disk.write("app.log", "header\n");
+  await runs.run({});
+  disk.rename("app.log", "app.log.1");
+  disk.write("app.log", "header\na\n");
+  await runs.run({});
+  disk.remove("app.log.1");
+  disk.write("app.log.1.gz", gzipSync("header\na\nb\n"));
+  disk.remove("app.log");
+  await runs.run({});
+  expect(runs.committed).toEqual(["header", "header", "a", "b"]);
+});
+
 it.each(["a\nb", "b"])("the unread last line of a deleted log %j is reported", async (text) => {
   using warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
   const runs = new Runs({});
