@@ -119,7 +119,7 @@ export class TextColumns implements ColumnSource {
   /** Agrees with `JsonRecord.number`. */
   otherNumber({ position }: Vector, index: number): number | undefined {
     const source = this.source(position, index);
-    // Of all JSON values, `Number` accepts only the text of a number.
+    // `Number` returns NaN for the text of every other JSON value.
     if (source !== undefined)
       return Math.abs(Number(source)) <= Number.MAX_SAFE_INTEGER ? Number(source) : undefined;
     const text = this.string(position, index);
@@ -161,7 +161,8 @@ export class TextColumns implements ColumnSource {
       this.#numbers = new Float64Array(words);
       this.#cells = new Int32Array(this.#numbers.buffer);
     }
-    const [flags, cells] = [this.#flags, this.#cells];
+    const flags = this.#flags;
+    const cells = this.#cells;
     for (let at = 0; at < count; at++) flags[at] = scanner ? scanner.flags[at]! : Flag.IRREGULAR;
     if (scanner) return cells.set(scanner.cells.subarray(0, words));
     for (let cell = 0; cell < words; cell += Cell.WORDS) {
