@@ -294,9 +294,12 @@ export class FileReading<T> {
     const skip = this.#position.inside?.skip ?? 0;
     const { at, line, anchor } = text.position;
     if (from.at === 0) this.#invalid.skipTitles(this.#input.name, text);
-    if (this.#fingerprint.isShorterThan(at)) await this.#refreshFingerprint();
-    this.isExhausted = isEnd && (!text.isInRecord || this.#position.isTorn === true);
     const end = text.isPlain ? at : this.#offset;
+    // Converted text can be shorter than its bytes, so `at` would leave read bytes unidentified.
+    const identified = this.#fingerprint.isCompressed ? (isEnd ? Infinity : at) : end;
+    if (this.#fingerprint.isShorterThan(this.#fingerprint.isCompressed ? at : end))
+      await this.#refreshFingerprint();
+    this.isExhausted = isEnd && (!text.isInRecord || this.#position.isTorn === true);
     const tail = await this.#tail(at, end);
     // The checksums of the first and the last bytes cover a short file.
     const hasBody = end > 2 * SUM_BYTES && !this.#fingerprint.isCompressed;
@@ -305,7 +308,7 @@ export class FileReading<T> {
       ...placeOf(this.#position),
       at,
       // Until the first record is read, all known bytes identify the file.
-      ...this.#fingerprint.identity(at || Infinity),
+      ...this.#fingerprint.identity(at === 0 ? Infinity : identified),
       isEnd,
       ...(tail && { tail }),
       ...(line !== undefined && { line }),

@@ -208,7 +208,7 @@ export class FileScan {
       const isCopied = (known: KnownFile): boolean =>
         isLog(known) && !known.position.isRotated && !isOwn(listed, known);
       const mayBeTorn =
-        !isArchive && (logs.some((log) => loose.has(log)) || continues.some(isCopied));
+        (!isArchive && logs.some((log) => loose.has(log))) || continues.some(isCopied);
       const isOpen = mayBeTorn && (await unlessCorrupt(endsInLine(file))) === true;
       return { ...listed, ...facts, endsInLine: isOpen, copyOf: [], backupOf: [] };
     };

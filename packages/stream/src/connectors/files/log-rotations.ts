@@ -17,6 +17,8 @@ const MAX_PAUSE_MS = 24 * 3_600_000;
 const PAUSE_FACTOR = 10;
 /** The size of every common write buffer is a multiple of this. */
 const BLOCK_BYTES = 1_024;
+/** A finished file rarely has a multiple of this size, and a buffered or half-uploaded one often does. */
+const PAGE_BYTES = 4_096;
 
 /** The rotations that one scan shows, by the names of the logs. Does no I/O. */
 export class Rotations {
@@ -165,7 +167,9 @@ export function liveLogs(
   nowMs: number,
 ): ReadonlySet<string> {
   const live = new Set<string>();
-  const logs = [...files].filter((file) => isLog(file) && !file.position.isRotated);
+  const mayGrow = (file: KnownFile): boolean =>
+    isLog(file) || (assigned.get(file.name)?.file.size ?? 1) % PAGE_BYTES === 0;
+  const logs = [...files].filter((file) => mayGrow(file) && !file.position.isRotated);
   for (const [shape, series] of Map.groupBy(logs, ({ name }) => shapeOf(name))) {
     let nextAtMs = -Infinity;
     for (const { split, name, position } of series.toSorted((a, b) => (a.name < b.name ? 1 : -1))) {

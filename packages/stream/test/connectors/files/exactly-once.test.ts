@@ -25,6 +25,39 @@ it.each([
   600_000,
 );
 
+it.each([
+  ["orders.txt", (bytes) => bytes],
+  ["orders.txt.gz", gzipSync],
+])(
+  "a UTF-16 export that replaces %s is read, however long their common header",
+  async (name, pack) => {
+    const runs = new Runs({});
+    const header = "a long header,".repeat(8);
+    for (const day of ["monday", "friday"]) {
+      runs.disk.write(name, pack(Buffer.from(`\ufeff${header}\n${day}\n`, "utf16le")));
+      runs.disk.pass(30_000);
+      await runs.run({});
+    }
+    expect(runs.committed).toEqual([header, "monday", header, "friday"]);
+  },
+);
+
+it("half a line at the end of a full write buffer is no record, whatever the file's name", async () => {
+  const runs = new Runs({});
+  const lines = Array.from({ length: 600 }, (_, at) => `value=${1_000 + at}`);
+  const text = `${lines.join("\n")}\n`;
+  for (const length of [4_096, text.length]) {
+    runs.disk.write("events.jsonl", text.slice(0, length));
+    runs.disk.pass(30_000);
+    await runs.run({});
+  }
+  expect(runs.committed).toEqual(lines);
+});
+
+it("a cut line is left out, although its copy equals a backup from before an upgrade", async () => {
+  await expect(simulateLogs(31_491)).resolves.toBeUndefined();
+});
+
 it("a new file is opened once, and an unchanged one is not opened", async () => {
   const runs = new Runs({});
   for (const name of ["a", "b", "c"]) runs.disk.write(name, `${name}\n`);
