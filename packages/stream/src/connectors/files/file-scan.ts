@@ -38,6 +38,8 @@ interface Inspection {
   readonly grown: ReadonlySet<string>;
   /** The names of each log's rotated files, except for archives. */
   readonly rotations: ReadonlyMap<string, readonly string[]>;
+  /** The first bytes of the logs that `#startsOtherwise` has opened. */
+  readonly fingerprints: Map<string, Promise<Fingerprint | undefined>>;
 }
 
 type Listing = ReadonlyMap<string, ListedFile>;
@@ -141,7 +143,8 @@ export class FileScan {
         .filter(({ position }) => position.isLog)
         .map(({ name, position }) => position.rotatedFrom ?? name),
     );
-    const inspection = { seen, unchanged, loose: looseByName, rotations, knownLogs, grown };
+    const facts = { seen, unchanged, loose: looseByName, rotations, knownLogs, grown };
+    const inspection: Inspection = { ...facts, fingerprints: new Map() };
     const bySplit = new Map(loose.map((file) => [file.split, file]));
     const files: SeenFile[] = [];
     for (const file of seen.values()) {
@@ -246,6 +249,8 @@ export class FileScan {
       if (!expected || !(expected.head.startsWith(head) || head.startsWith(expected.head)))
         continue;
       const isNamesake = uncompressedName(name) === uncompressedName(file.name);
+      const isOtherLog = !isNamesake && !file.logs.includes(name) && originals.has(name);
+      if (isOtherLog && (await this.#startsOtherwise(name, expected, file, inspection))) continue;
       const order = await this.#withBoth(file.name, name, async (copy, original) => {
         const maxBytes = isNamesake ? Infinity : COPY_BYTES;
         const result = await compareTexts(fileSource(copy, 0), fileSource(original, 0), maxBytes);
@@ -267,6 +272,24 @@ export class FileScan {
         copyOf.push(name);
     }
     return { copyOf, backupOf };
+  }
+
+  /**
+   * Whether a log lacks the first bytes of `file`. Every upload that was seen to grow
+   * counts as a log, so a drop folder can have too many to open them for each new file.
+   */
+  async #startsOtherwise(
+    name: string,
+    position: FilePosition,
+    { start }: SeenFile,
+    { fingerprints }: Inspection,
+  ): Promise<boolean> {
+    const { sum } = position;
+    if (sum && sum.bytes === start.sum?.bytes) return sum.crc32 !== start.sum.crc32;
+    const log = await fingerprints.getOrInsertComputed(name, () =>
+      withFile(this.#disk, this.#listing.path(name), (file) => Fingerprint.of(file)),
+    );
+    return log !== undefined && log.matchesStart(position) && !log.matchesStart(start);
   }
 
   #withBoth<R>(

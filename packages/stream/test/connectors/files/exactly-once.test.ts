@@ -66,6 +66,27 @@ it("a new file is opened once, and an unchanged one is not opened", async () => 
   expect(runs.disk.opens).toBe(3);
 });
 
+it.each([
+  ["short", 1, 20],
+  ["long", 50, 0],
+])("%s uploads that were seen to grow are not opened for each new file", async (_, rows, opens) => {
+  const runs = new Runs({});
+  const { disk } = runs;
+  const header = `${"column,".repeat(12)}\n`;
+  const text = (name: string): string => `${name.padEnd(99)}\n`.repeat(rows);
+  const names = Array.from({ length: 20 }, (__, at) => `${at}.csv`);
+  for (const name of names) disk.write(`old-${name}`, header + text(`old-${name}`));
+  await runs.run({});
+  for (const name of names) disk.append(`old-${name}`, "rest\n");
+  await runs.run({});
+  disk.opens = 0;
+  for (const name of names) disk.write(`new-${name}`, header + text(`new-${name}`));
+  // Only a run that follows its files retains no small ones in memory.
+  await runs.run({ onPoll: () => false });
+  expect(runs.committed).toHaveLength(20 * (2 * rows + 3));
+  expect(disk.opens).toBeLessThanOrEqual(4 * names.length + opens);
+});
+
 it("files that were modified in the future wait for their last lines together", async () => {
   const runs = new Runs({});
   const { disk } = runs;
