@@ -136,7 +136,10 @@ export class LogArchives {
   /** Whether a file was written after an earlier version last saw its log, which is replaced now. */
   #wasLog({ entry, logs }: ListedFile, listed: ReadonlyMap<string, ListedFile>): boolean {
     return logs.some((log) => {
-      const position = Object(this.#context.positions.get(log)) as FilePosition;
+      const position = this.#context.positions.get(log) as FilePosition | undefined;
+      // Without a position, the log may have been created since the last run.
+      if (!position)
+        return (entry.modifiedAtMs ?? -Infinity) > (this.#stored?.listedAtMs ?? Infinity);
       const successor = listed.get(log)?.entry;
       const isReplaced = !successor || isSameFile(successor, position) === false;
       return isReplaced && (entry.modifiedAtMs ?? -Infinity) >= (position.createdAtMs ?? Infinity);

@@ -106,7 +106,9 @@ export class Rotations {
         const previous = before.findLast(({ modifiedAtMs = 0 }) => modifiedAtMs <= timeOf(each));
         const isNew = position.at === 0 && !position.inside;
         const isEnded = position.last || /^0[ad]/.test(files[at + 1]?.file.start.head ?? "");
-        const isTorn = position.isTorn || (isCut === true && file.endsInLine && !isEnded);
+        // The log itself may still complete its last line.
+        const isCutCopy = isCut === true && file.name !== log;
+        const isTorn = position.isTorn || (isCutCopy && file.endsInLine && !isEnded);
         const startsInLine = isNew && previous ? previous.isTorn : position.startsInLine;
         const isCopy = (isTorn || startsInLine) && file.name !== log && position.head !== "";
         marked.set(each, {

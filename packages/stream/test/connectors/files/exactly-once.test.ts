@@ -54,8 +54,12 @@ it("half a line at the end of a full write buffer is no record, whatever the fil
   expect(runs.committed).toEqual(lines);
 });
 
-it("a cut line is left out, although its copy equals a backup from before an upgrade", async () => {
-  await expect(simulateLogs(31_491)).resolves.toBeUndefined();
+it.each([
+  ["a cut copy equals a backup from before an upgrade", 31_491],
+  ["a log is created and rotated during an upgrade", 33_413],
+  ["a truncated log starts like another log, and ends in half a line", 33_431],
+])("each line is committed once if %s", async (_title, seed) => {
+  await expect(simulateLogs(seed)).resolves.toBeUndefined();
 });
 
 it("a new file is opened once, and an unchanged one is not opened", async () => {
