@@ -14,6 +14,28 @@ describe("ReadIndex (dissertation, §6.4)", () => {
     expect(cluster.reads.get("n1")).toEqual([{ id: 7, index: 2 }]);
   });
 
+  it("a deferred commit notice does not delay a read on a slow follower", () => {
+    const cluster = new CoreCluster(3, { defersCommitNotices: true });
+    cluster.elect("n1");
+    cluster.run(50);
+    cluster.act("n1", (core) => core.tick(1));
+    for (const command of "abcdefgh") cluster.propose("n1", command);
+    cluster.settle();
+    cluster.propose("n1", "i");
+    const slow = cluster.network.splice(
+      cluster.network.findIndex(({ to }) => to === "n3"),
+      1,
+    );
+    cluster.settle();
+    const index = cluster.core("n1").server.commitIndex;
+    expect(cluster.core("n2").server.commitIndex).toBeLessThan(index);
+    cluster.act("n1", (core) => core.read(1));
+    cluster.network.unshift(...slow);
+    cluster.settle();
+    expect(cluster.reads.get("n1")).toEqual([{ id: 1, index }]);
+    expect(cluster.core("n3").server.commitIndex).toBe(index);
+  });
+
   it("a follower confirms nothing", () => {
     const cluster = new CoreCluster(3);
     cluster.elect("n1");

@@ -40,6 +40,8 @@ export class Leader implements Role {
   #uncommittedBytes = 0;
   /** Counts the new entries, and is halved at each heartbeat. */
   #recentEntries = 0;
+  /** The index of the latest round of reads, which may be waiting on any follower. */
+  #readIndex = 0;
   #sinceHeartbeatMs = 0;
   #sinceQuorumCheckMs = 0;
   readonly #delivery: Delivery<unknown>;
@@ -258,7 +260,8 @@ export class Leader implements Role {
     if (!isIdle || progress.commitTold >= commitIndex) return;
     // The flush that follows a heartbeat announces it at the latest.
     const isBusy = this.#recentEntries > BUSY_ENTRIES && this.#sinceHeartbeatMs > 0;
-    if (isBusy && options.defersCommitNotices && !this.changes.isInProgress) return;
+    const isAwaited = progress.commitTold < this.#readIndex || this.changes.isInProgress;
+    if (isBusy && options.defersCommitNotices && !isAwaited) return;
     progress.commitTold = commitIndex;
     outbox.send(to, { type: "commit-notice", term, commitIndex });
   }
@@ -300,6 +303,7 @@ export class Leader implements Role {
 
   /** Sends heartbeats with a new round number, which also covers all waiting reads. */
   #startRound(): number {
+    this.#readIndex = this.#server.commitIndex;
     this.reads.begin(this.#server.commitIndex);
     this.#heartbeat();
     return this.reads.number;
