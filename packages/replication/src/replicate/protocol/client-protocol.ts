@@ -17,9 +17,9 @@ export const ATTEMPT_MS = 2_000;
 export const LARGEST_REQUEST_BYTES: number = 8 * 1024 * 1024;
 
 /**
- * The most calls in a request of the kind `calls`, which also has `MAX_BATCH_BYTES`.
- * Release 0.3.0 runs a whole batch, whatever the size
- * of its results, and this leaves 64 KiB for each. It does not understand `many-calls`.
+ * The most calls in a request of the kind `calls`, which is also limited to `MAX_BATCH_BYTES`.
+ * Release 0.3.0 runs a whole batch, whatever the size of its results, and this leaves 64 KiB for
+ * each. It does not understand `many-calls`.
  */
 export const MAX_FEW_CALLS = 125;
 
