@@ -66,6 +66,7 @@ const call: fc.Arbitrary<WatchCall> = fc.oneof(
       prevKv: fc.boolean(),
       noPuts: fc.boolean(),
       noDeletes: fc.boolean(),
+      bulk: fc.boolean(),
     }),
   }),
   fc.record({ kind: fc.constant("cancel" as const), watchId: number }),

@@ -112,6 +112,16 @@ describe("the applier", () => {
     expect(subject.last.index).toBe(11);
   });
 
+  it("yields between large entries, and reaches the last", async () => {
+    const { clock, busy } = busyClock();
+    const { applier: subject } = applier(busy);
+    const large = { ...noop, payload: new Uint8Array(100_000) };
+    subject.apply(11, Entries.of(Array.from({ length: 100 }, () => large)));
+    expect(subject.last.index).toBeLessThan(60);
+    for (let turn = 0; turn < 10; turn++) await clock.advance(1);
+    expect(subject.last.index).toBe(110);
+  });
+
   it("applies a long log in turns, and yields to the event loop between them", async () => {
     const { clock, busy } = busyClock();
     const { applier: subject } = applier(busy);
