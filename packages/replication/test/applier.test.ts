@@ -115,7 +115,7 @@ describe("the applier", () => {
   it("yields between large entries, and reaches the last", async () => {
     const { clock, busy } = busyClock();
     const { applier: subject } = applier(busy);
-    const large = { ...noop, payload: new Uint8Array(100_000) };
+    const large = createEntry(1, "noop", new Uint8Array(100_000));
     subject.apply(11, Entries.of(Array.from({ length: 100 }, () => large)));
     expect(subject.last.index).toBeLessThan(60);
     for (let turn = 0; turn < 10; turn++) await clock.advance(1);
