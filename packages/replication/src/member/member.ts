@@ -311,7 +311,8 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
       );
     });
     if (!state) return;
-    const isExpected = this.#pendingLeaves > 0;
+    // A `leave` that has succeeded may still be storing its result.
+    const isExpected = this.#pendingLeaves > 0 || this.#final !== undefined;
     const retiring = this.#retire(state);
     if (!isExpected) {
       const error = new ReplicationError(

@@ -116,6 +116,21 @@ export function stopCases(consensus: Consensus): void {
     await done(readers);
   });
 
+  test("leave() reports no error, however long the node takes to store that it has left", async () => {
+    const { startAll, done, clock, disks } = createLab(consensus);
+    const node = (await startAll()).find((one) => !one.status().isLeader)!;
+    const errors: Error[] = [];
+    node.onError((error) => errors.push(error));
+    const disk = disks.get(node.address)!;
+    const open = disk.open.bind(disk);
+    disk.open = async (path, ...rest) => {
+      if (path.includes("member")) await pause(clock, 5_000, []);
+      return open(path, ...rest);
+    };
+    await done(node.leave());
+    expect(errors).toEqual([]);
+  });
+
   test("a failed remove() that nobody awaits is an unhandled rejection", async () => {
     const [node] = await createLab(consensus).startAll();
     const reason = await new Promise((resolve) => {

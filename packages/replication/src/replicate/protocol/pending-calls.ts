@@ -41,7 +41,7 @@ export function copyCall(
 ): { call: Call; bytes: number } {
   const copier = new ValueCopier({ limit });
   const args = given.map((arg, at) => copier.copy(arg, () => `${name}(): arguments[${at}]`));
-  const bytes = copier.bytes + 2 * name.length + 10;
+  const bytes = copier.bytes + name.length + 10;
   if (key === undefined) return { call: [name, args], bytes };
   return { call: [name, args, undefined, key], bytes: bytes + 3 * key.length };
 }

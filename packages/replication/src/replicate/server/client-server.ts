@@ -252,7 +252,7 @@ export class ClientServer {
     );
   }
 
-  /** A batch takes at most one and a half times its estimated size. */
+  /** A batch can exceed its estimated size. If it is too large, the client sends a smaller one. */
   get #maxBatchBytes(): number {
     const { peers, limits, maxCommandBytes } = this.#parts;
     const limit = Math.min(
