@@ -81,7 +81,7 @@ describe(".ci/run", () => {
     write(".ci/install");
     write(".gitignore", "cache\n*.log\n");
     write("cache/bin/micromamba", '#!/bin/sh\nmkdir -p "$5"');
-    for (const name of ["actionlint", "shellcheck"]) write(`cache/bin/${name}`);
+    for (const name of ["actionlint", "shellcheck", "vitest"]) write(`cache/bin/${name}`);
     for (const name of ["sharding", "zab"]) {
       write(`packages/${name}/test/a.long.test.ts`);
       write(`packages/${name}/sim/${name}.mutants.ts`);
