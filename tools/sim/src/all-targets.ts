@@ -3,7 +3,13 @@ import { loadMutants } from "./mutants/mutant-files.ts";
 import { mapPerCore } from "./per-core.ts";
 import { runSeeds } from "./run-seeds.ts";
 import type { Passed, SeedRange } from "./seed-process.ts";
-import { COVERAGE_FACTOR, DEFAULT_SEEDS, FIXED_FIRST_SEED, SEED_TABLE } from "./seed-table.ts";
+import {
+  COVERAGE_FACTOR,
+  DEFAULT_SEEDS,
+  FIXED_FIRST_SEED,
+  RARE_SEEDS,
+  SEED_TABLE,
+} from "./seed-table.ts";
 import { targetFile, targetFiles, targetName } from "./target-files.ts";
 
 export const ALL_USAGE = "usage: pnpm sim all [TARGET...] [--fresh [--seed S]]";
@@ -55,7 +61,8 @@ export function planTargets(
   return (targets.length > 0 ? targets : targetFiles(packages).map(targetName))
     .map((name) => {
       const count = SEED_TABLE[name] ?? DEFAULT_SEEDS;
-      const seeds = { firstSeed, count, maxCount: count * COVERAGE_FACTOR };
+      const continuesAt = freshSeed === undefined ? RARE_SEEDS[name] : undefined;
+      const seeds = { firstSeed, count, maxCount: count * COVERAGE_FACTOR, continuesAt };
       return { name, file: targetFile(packages, name), seeds };
     })
     .toSorted((a, b) => order.indexOf(a.name) - order.indexOf(b.name));

@@ -6,6 +6,8 @@ export interface SeedRange {
   readonly count: number;
   /** Continues up to this many seeds while a declared situation is unreached. @default count */
   readonly maxCount?: number;
+  /** The number of the seed, from 1, with which it continues. Those before it come last. */
+  readonly continuesAt?: number | undefined;
   /** Starts no further seed after this much CPU time. @default no limit */
   readonly maxCpuSeconds?: number;
 }
@@ -33,11 +35,19 @@ export function modeOf(seed: number): TargetOptions["mode"] {
 /** The main function of a bundle. Runs the seeds in its argument until one fails. */
 export async function runInChild(target: SimulationTarget): Promise<void> {
   const range = JSON.parse(process.argv[2]!) as SeedRange;
-  const { firstSeed, count, maxCount = count, maxCpuSeconds = Infinity } = range;
+  const {
+    firstSeed,
+    count,
+    maxCount = count,
+    continuesAt = count + 1,
+    maxCpuSeconds = Infinity,
+  } = range;
   const reached = Object.fromEntries(target.coverage.map((name) => [name, 0]));
   let seeds = 0;
   while (seeds < (Object.values(reached).includes(0) ? maxCount : count)) {
-    const seed = firstSeed + seeds++;
+    const further = (seeds - count + (continuesAt - count - 1)) % (maxCount - count);
+    const seed = firstSeed + (seeds < count ? seeds : count + further);
+    seeds++;
     await send({ kind: "starting", seed });
     const { failure, coverage } = await target.run(seed, { mode: modeOf(seed) });
     if (failure) return send({ kind: "failed", reason: failure.reason });

@@ -80,3 +80,15 @@ export const SEED_TABLE: Readonly<Record<string, number>> = {
   "zab-topics": 6,
   tcp: 200,
 };
+
+/** The fixed seed, counted from 1, that reaches a target's rarest situation. It only saves time. */
+export const RARE_SEEDS: Readonly<Record<string, number>> = {
+  paxos: 21,
+  "raft-host": 21,
+  "cluster-raft": 22,
+  "cluster-paxos": 22,
+  "paxos-disk-loss": 22,
+  "paxos-replicate": 33,
+  zab: 21,
+  "zab-replicate": 25,
+};

@@ -71,6 +71,20 @@ describe("pnpm sim all", () => {
     expect(() => planTargets(PACKAGES, { targets: ["wall"], freshSeed })).toThrow('target "wall"');
   });
 
+  it.each([
+    [7, 3],
+    [4, 8],
+  ])(
+    "continues at the seventh seed, and reaches the situation of seed %i with %i seeds",
+    async (nth, seeds) => {
+      const target = writeTarget("rare", `return { coverage: { rare: Number(seed === ${nth}) } }`, [
+        "rare",
+      ]);
+      const range = { firstSeed: 1, count: 2, maxCount: 10, continuesAt: 7 };
+      expect(await runSeeds(target, range)).toMatchObject({ seeds, reached: { rare: 1 } });
+    },
+  );
+
   it("continues until every declared situation is reached, and names those that never are", async () => {
     const count = DEFAULT_SEEDS;
     const limit = count * COVERAGE_FACTOR;
