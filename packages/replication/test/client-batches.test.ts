@@ -55,7 +55,7 @@ test.each([
 ])("batches of 1 kB calls that take %i ms have the sizes %j", async (latencyMs, expected) => {
   const node = (request, clock) => pause(clock, latencyMs).then(() => current(request));
   const { sizes, echoAll } = clientOf({ node });
-  await echoAll("x".repeat(496));
+  await echoAll("x".repeat(498));
   expect(sizes).toEqual(expected);
 });
 
