@@ -86,7 +86,6 @@ export const RARE_SEEDS: Readonly<Record<string, number>> = {
   paxos: 21,
   "raft-host": 21,
   "cluster-raft": 22,
-  "cluster-paxos": 22,
   "paxos-disk-loss": 22,
   "paxos-replicate": 33,
   zab: 21,
