@@ -13,10 +13,7 @@ const GENERAL_GUIDES: readonly Guide[] = [
   { text: "Run an auction with rooms", link: "/run-an-auction" },
   { text: "Runtimes and bundlers", link: "/runtimes" },
   { text: "Architecture", link: "/architecture" },
-  { text: "Kubernetes and Compose", link: "/deploy" },
-  { text: "Shut down and deploy", link: "/shut-down-and-deploy" },
-  { text: "Connect nodes across machines", link: "/several-machines" },
-  { text: "Operate nodes", link: "/operations" },
+  { text: "Shut down gracefully", link: "/graceful-shutdown" },
   { text: "Traces, metrics and logs", link: "/observability" },
   { text: "Raft, Paxos or Zab?", link: "/raft-or-paxos" },
   { text: "Test your own system", link: "/test-your-own-system" },
@@ -26,6 +23,8 @@ const GENERAL_GUIDES: readonly Guide[] = [
   { text: "Warning codes", link: "/warnings" },
 ];
 const SERVICE_GUIDES = guidesOf("cluster");
+const REPLICATE_OPERATIONS = sequenceOf("raft", "replication-production", "replication-runbook");
+const CLUSTER_OPERATIONS = sequenceOf("cluster", "cluster-deploy", "cluster-admin-routes");
 
 export const SIDEBAR: DefaultTheme.SidebarItem[] = [
   {
@@ -60,6 +59,7 @@ export const SIDEBAR: DefaultTheme.SidebarItem[] = [
     text: "Guides",
     items: [...GENERAL_GUIDES],
   },
+  { text: "Operate replicate()", items: [...REPLICATE_OPERATIONS] },
   {
     text: "Build your own cluster",
     items: [
@@ -70,9 +70,10 @@ export const SIDEBAR: DefaultTheme.SidebarItem[] = [
     ],
   },
   {
-    text: "Run a service",
-    items: [...SERVICE_GUIDES],
+    text: "Write a service with defineCluster",
+    items: SERVICE_GUIDES.filter((guide) => !CLUSTER_OPERATIONS.includes(guide)),
   },
+  { text: "Operate a service of defineCluster", items: [...CLUSTER_OPERATIONS] },
   { text: "Supporting packages", items: SUPPORTING.map(pagesOf) },
   {
     text: "How Quorate is tested",
@@ -128,12 +129,21 @@ function guidesOf(name: string): readonly Guide[] {
   return [...HEADLINE, ...SUPPORTING].find((each) => each.name === name)?.guides ?? [];
 }
 
+/** The guides of a package from the page `first` to the page `last`. */
+function sequenceOf(name: string, first: string, last: string): readonly Guide[] {
+  const guides = guidesOf(name);
+  const indexOf = (page: string): number =>
+    guides.findIndex(({ link }) => link === `/reference/${page}`);
+  return guides.slice(indexOf(first), indexOf(last) + 1);
+}
+
 /** A package's sidebar group: its README, guides, options, design, changelog and API pages. */
 function pagesOf({ name, guides }: PackageContents): DefaultTheme.SidebarItem {
   // The guides to `replicate()` apply to several packages. Most readers start with Raft.
   const elsewhere = [
     ...GENERAL_GUIDES,
     ...SERVICE_GUIDES,
+    ...REPLICATE_OPERATIONS,
     ...(name === "raft" ? [] : guidesOf("raft")),
   ];
   return {

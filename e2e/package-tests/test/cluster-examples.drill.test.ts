@@ -31,9 +31,7 @@ function assemble([first, ...steps]: string[]): string {
 
 const PROGRAMS = {
   declare: assemble(["cluster-declare.md", "cluster-processes.md"].flatMap(stepsOf)),
-  requests: assemble(
-    ["cluster-requests.md", "cluster-public.md", "cluster-streaming.md"].flatMap(stepsOf),
-  ),
+  requests: assemble(["cluster-requests.md", "cluster-public.md"].flatMap(stepsOf)),
 };
 
 /** Inside this package, so that the programs' imports resolve. */

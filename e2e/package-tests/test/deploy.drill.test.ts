@@ -11,7 +11,9 @@ import { afterAll, expect, it, onTestFinished, vi } from "vitest";
 import { withScopedNames } from "../src/code-blocks.ts";
 import { run } from "../src/command.ts";
 
-const GUIDE = readFileSync(join(ROOT, "docs/deploy.md"), "utf8");
+const GUIDE = ["replication-kubernetes.md", "replication-monitoring.md"]
+  .map((page) => readFileSync(join(ROOT, "docs/reference", page), "utf8"))
+  .join("\n");
 const [PROGRAM, KUBERNETES, COMPOSE, ALERTS] = [...GUIDE.matchAll(/```.+\n([^]*?)```/g)].map(
   ([, text]) => text,
 );

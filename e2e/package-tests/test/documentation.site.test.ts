@@ -64,8 +64,8 @@ describe("the pager", () => {
 
   it.each([
     ["/packages/raft", "/reference/replication-replicate"],
-    ["/reference/replication-membership", "/replicate-runbook"],
-    ["/replicate-runbook", "/reference/raft"],
+    ["/reference/replication-large-state", "/reference/raft"],
+    ["/reference/replication-recovery", "/reference/replication-runbook"],
   ])("continues from %s with %s", async (path, next) => {
     const page = await open(path);
     expect(await page.locator(".pager-link.next").getAttribute("href")).toBe(site.prefix + next);

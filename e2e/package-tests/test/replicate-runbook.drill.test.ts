@@ -28,8 +28,9 @@ const blocksOf = (page: string): string[] =>
     ([, text]) => text,
   );
 const [CERTIFICATES] = blocksOf("reference/replication-certificates.md");
-const [PROGRAM, SHELL, STATUS, GET, TRANSFER, REMOVE, ISSUE, BACKUP, RESTORE] =
-  blocksOf("replicate-runbook.md");
+const [PROGRAM, SHELL, STATUS, GET, TRANSFER, REMOVE, ISSUE, BACKUP, RESTORE] = blocksOf(
+  "reference/replication-runbook.md",
+);
 
 /** A directory from which programs can import the packages. */
 function createScratch(): string {

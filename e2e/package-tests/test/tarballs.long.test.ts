@@ -34,7 +34,12 @@ function expectToBeComplete(root) {
   const manifest = manifestOf(root);
   expect(manifest).toMatchObject({ version: VERSION, gitHead: COMMIT });
   expect(JSON.stringify(manifest)).not.toMatch(/workspace:|catalog:/);
-  const required = ["LICENSE", "docs/upgrading.md", "docs/operations.md", ...manifest.files];
+  const required = [
+    "LICENSE",
+    "docs/upgrading.md",
+    "docs/reference/replication-recovery.md",
+    ...manifest.files,
+  ];
   expect(required.filter((file) => !existsSync(join(root, file)))).toEqual([]);
   for (const command of Object.values(manifest.bin ?? {})) {
     expect(spawnSync(join(root, command), ["--version"], { encoding: "utf8" })).toMatchObject({

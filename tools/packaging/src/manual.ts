@@ -21,7 +21,8 @@ interface Layout {
 const INDEX = "docs/reference/index.md";
 const IN_EVERY_PACKAGE = [
   "installing",
-  "operations",
+  "reference/replication-disks",
+  "reference/replication-recovery",
   "runtimes",
   "troubleshooting",
   "upgrading",

@@ -20,7 +20,7 @@ const GRACE_PERIOD_MS = 30_000;
 /** Longer than the default leases and claims, and shorter than those of `programs/drill.mjs`. */
 const HANG_MS = 60_000;
 const POLL_INTERVAL_MS = 20;
-const GUIDE = readFileSync(join(ROOT, "docs/shut-down-and-deploy.md"), "utf8");
+const GUIDE = readFileSync(join(ROOT, "docs/graceful-shutdown.md"), "utf8");
 /** The guide's first example, which runs as it stands. */
 const SERVICE = /^```ts.*?\n(.*?)^```/ms.exec(GUIDE)![1]!;
 

@@ -69,21 +69,21 @@ export const ROWS: readonly Row[] = [
   },
   {
     name: "Raft log",
-    page: "reference/raft-operate.md",
+    page: "reference/raft-operations.md",
     program: "log.mjs",
     environment: () => ({ ALGORITHM: "raft" }),
     ...CLUSTER,
   },
   {
     name: "Paxos log",
-    page: "reference/raft-operate.md",
+    page: "reference/raft-operations.md",
     program: "log.mjs",
     environment: () => ({ ALGORITHM: "paxos" }),
     ...CLUSTER,
   },
   {
     name: "register",
-    page: "reference/paxos-register-operate.md",
+    page: "reference/paxos-register-operations.md",
     program: "register.mjs",
     ...CLUSTER,
   },
@@ -215,7 +215,7 @@ export const ROWS: readonly Row[] = [
   },
   {
     name: "service of the guide",
-    page: "shut-down-and-deploy.md",
+    page: "graceful-shutdown.md",
     program: "service.mts",
     servers: ["queue-node.mjs", "service-backend.mjs"],
     loads: ["queue-load.mjs", "proxy-load.mjs"],
