@@ -83,6 +83,14 @@ export const SIDEBAR: DefaultTheme.SidebarItem[] = [
     ],
   },
   {
+    text: "Contribute",
+    items: [
+      { text: "Code conventions", link: "/conventions" },
+      { text: "Write tests", link: "/writing-tests" },
+      { text: "Write documents", link: "/writing-documents" },
+    ],
+  },
+  {
     text: "Releases",
     items: [
       { text: "Upgrading", link: "/upgrading" },

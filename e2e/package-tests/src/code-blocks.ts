@@ -1,8 +1,12 @@
 import { lexer, walkTokens } from "marked";
 
-/** A block of code that a document promises to run as it stands. */
-export interface Example {
+interface Block {
   readonly code: string;
+  readonly language: string;
+}
+
+/** A block of code that a document promises to run as it stands. */
+export interface Example extends Block {
   readonly language: "js" | "ts";
 }
 
@@ -14,21 +18,29 @@ export const EXAMPLE_LIBRARIES: readonly string[] = [
   "node-zookeeper-client",
 ];
 
-/**
- * The blocks fenced as `js` or `ts`, also inside lists and quotes, in order. What is fenced as
- * `ts fragment` is a signature or needs a server, and is left out.
- */
+/** The blocks fenced as `js` or `ts`, which run alone. */
 export function examplesIn(markdown: string): readonly Example[] {
-  const examples: Example[] = [];
+  return blocksIn(markdown).filter(
+    (block): block is Example => block.language === "js" || block.language === "ts",
+  );
+}
+
+/** The blocks fenced as `ts program`, which are complete, but need a server or keep running. */
+export function programsIn(markdown: string): readonly string[] {
+  return blocksIn(markdown)
+    .filter(({ language }) => language === "ts program")
+    .map(({ code }) => code);
+}
+
+/** All blocks of code, also inside lists and quotes, in order. */
+function blocksIn(markdown: string): readonly Block[] {
+  const blocks: Block[] = [];
   // Its result only matters to callbacks that are asynchronous.
   void walkTokens(lexer(markdown), (token) => {
     if (token.type !== "code") return;
-    const language = token["lang"] as unknown;
-    if (language === "js" || language === "ts") {
-      examples.push({ code: String(token["text"]), language });
-    }
+    blocks.push({ code: String(token["text"]), language: String(token["lang"]) });
   });
-  return examples;
+  return blocks;
 }
 
 /** The same code for who has installed the packages one by one: `quorate/raft` is `@quorate/raft`. */

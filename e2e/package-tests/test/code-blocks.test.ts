@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { examplesIn, withScopedNames } from "../src/code-blocks.ts";
+import { examplesIn, programsIn, withScopedNames } from "../src/code-blocks.ts";
 import { run } from "../src/command.ts";
 
 describe("examplesIn", () => {
@@ -10,6 +10,7 @@ describe("examplesIn", () => {
       "- a list\n\n  ```js\n  second();\n  ```",
       "````md\n```ts\nquoted();\n```\n````",
       "```ts fragment\nsignature(): void;\n```",
+      "```ts program\nserve();\n```",
       "~~~ts\nthird();\n~~~",
     ].join("\n\n");
     expect(examplesIn(markdown)).toEqual([
@@ -17,6 +18,14 @@ describe("examplesIn", () => {
       { code: "second();", language: "js" },
       { code: "third();", language: "ts" },
     ]);
+  });
+});
+
+describe("programsIn", () => {
+  it("finds only the blocks fenced as ts program", () => {
+    const markdown =
+      "```ts\nrun();\n```\n\n```ts program\nserve();\n```\n\n```ts fragment\npart\n```";
+    expect(programsIn(markdown)).toEqual(["serve();"]);
   });
 });
 

@@ -1,9 +1,9 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { rm, writeFile } from "node:fs/promises";
+import { mkdir, rm, symlink, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { examplesIn } from "../src/code-blocks.ts";
+import { examplesIn, programsIn } from "../src/code-blocks.ts";
 import { documents } from "@quorate/documents";
 import { createExampleDirectory, EXAMPLE_TIMEOUT_MS, runExample } from "../src/run-example.ts";
 import { checkStrictTypes } from "../src/strict-types.ts";
@@ -89,6 +89,36 @@ it(
     for (const { path, number, example } of examples) {
       const name = `${path.replaceAll(/\W/g, "-")}-${number}.ts`;
       if (example.language === "ts") await writeFile(join(directory, name), example.code);
+    }
+
+    const checked = await checkStrictTypes(directory);
+    expect(checked.exitCode, checked.report).toBe(0);
+  },
+);
+
+/** The database clients that the root does not install, each with a package that tests against it. */
+const CLIENTS = {
+  "@types/pg": "distributed-lock",
+  ioredis: "distributed-lock",
+  mysql2: "transactions",
+};
+
+it(
+  "the programs that need a server pass the strict type check",
+  { timeout: 2 * EXAMPLE_TIMEOUT_MS },
+  async () => {
+    const directory = await createExampleDirectory();
+    onTestFinished(() => rm(directory, { recursive: true, force: true }));
+    await mkdir(join(directory, "node_modules/@types"), { recursive: true });
+    for (const [client, owner] of Object.entries(CLIENTS)) {
+      const installed = join(ROOT, "packages", owner, "node_modules", client);
+      await symlink(installed, join(directory, "node_modules", client));
+    }
+    for (const path of documents()) {
+      const page = relative(ROOT, path).replaceAll(/\W/g, "-");
+      for (const [index, code] of programsIn(readFileSync(path, "utf8")).entries()) {
+        await writeFile(join(directory, `${page}-${index + 1}.ts`), code);
+      }
     }
 
     const checked = await checkStrictTypes(directory);

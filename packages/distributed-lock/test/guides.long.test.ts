@@ -12,9 +12,9 @@ import { Workbench } from "./servers/workbench.ts";
 
 const PACKAGE = join(import.meta.dirname, "..");
 
-function codeBlocks(path: string, language = "ts fragment"): string[] {
+function codeBlocks(path: string, language = /^ts (fragment|program)$/): string[] {
   const blocks = readFileSync(join(PACKAGE, path), "utf8").matchAll(/```(.+)\n([^]*?)```/g);
-  return [...blocks].filter((block) => block[1] === language).map((block) => block[2]!);
+  return [...blocks].filter((block) => language.test(block[1]!)).map((block) => block[2]!);
 }
 
 /** Runs TypeScript in a process that is killed when the test ends. */
@@ -181,7 +181,10 @@ describe.skipIf(POSTGRES.missing)(`the guides on PostgreSQL ${POSTGRES.missing ?
 
   it("the fenced table rejects a holder that lost its lock between read and write", async () => {
     const { port } = bench.server;
-    await runAsAdmin(port, `${codeBlocks(GUIDE, "sql")[0]} INSERT INTO prices VALUES ('tea', 100)`);
+    await runAsAdmin(
+      port,
+      `${codeBlocks(GUIDE, /^sql$/)[0]} INSERT INTO prices VALUES ('tea', 100)`,
+    );
     const program = `${codeBlocks(GUIDE)[0]}
       import pg from "pg";
       import { createLocks } from "quorate/distributed-lock";

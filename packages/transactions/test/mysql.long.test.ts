@@ -434,7 +434,7 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { timeout: 60_000 }, () 
 
     it("runs the example of the reference page", async () => {
       const page = readFileSync(join(import.meta.dirname, PAGE), "utf8");
-      const [, code = ""] = /```ts fragment\n([^]*?)```/.exec(page)!;
+      const [, code = ""] = /```ts program\n([^]*?)```/.exec(page)!;
       const urls = {
         ORDERS_URL: `postgres://postgres@127.0.0.1:${ledgerPort}`,
         STOCK_URL: `mysql://root@127.0.0.1:${server.port}/test`,

@@ -115,7 +115,7 @@ describe.skipIf(noPostgres)("transactions over two PostgreSQL databases", () => 
 
   it("runs the example of the reference page", async () => {
     const page = readFileSync(join(import.meta.dirname, PAGE), "utf8");
-    const [, code = ""] = /```ts fragment\n([^]*?)```/.exec(page)!;
+    const [, code = ""] = /```ts program\n([^]*?)```/.exec(page)!;
     const url = `postgres://postgres@127.0.0.1:${server.port}`;
     const urls = { NORTH_URL: `${url}/north`, SOUTH_URL: `${url}/south` };
     for (const name of ["north", "south"]) await ordersPool.query(`create database ${name}`);

@@ -30,7 +30,8 @@ const IN_EVERY_PACKAGE = [
   "upgrading-from-0-2",
 ];
 /** The site's home page, and the pages about working on the repository. */
-const NEVER_SHIPPED = /^docs\/(index|chaos|ci-and-releases|comparing-builds|simulator)\.md$/;
+const NEVER_SHIPPED =
+  /^docs\/(index|chaos|ci-and-releases|comparing-builds|conventions|simulator|writing-\w+)\.md$/;
 const PACKAGE_NAMES = publicPackages().map(({ name }) => name);
 const PICTURE_OR_EXAMPLE = /\.(png|svg)$|^packages\/[^/]+\/examples\//;
 

@@ -8,13 +8,13 @@ import type { Workbench } from "./workbench.ts";
 
 const packageDirectory = join(import.meta.dirname, "../..");
 const PAGES: Record<string, string> = { PostgreSQL: "postgres", ZooKeeper: "backends" };
-const FRAGMENT = /```ts fragment\n([^]*?)```/;
+const PROGRAM = /```ts program\n([^]*?)```/;
 
-/** Returns the first `ts fragment` block of the store's reference page. */
+/** Returns the first `ts program` block of the store's reference page. */
 function readExample(serverName: string): string {
   const page = PAGES[serverName] ?? serverName.toLowerCase();
   const path = join(packageDirectory, `../../docs/reference/distributed-lock-${page}.md`);
-  const code = FRAGMENT.exec(readFileSync(path, "utf8"))?.[1];
+  const code = PROGRAM.exec(readFileSync(path, "utf8"))?.[1];
   if (code === undefined) throw new Error(`the reference has no example for ${serverName}`);
   return code;
 }
