@@ -74,13 +74,12 @@ function isSamePosition(a: LogPosition, b: LogPosition): boolean {
 function statusOf(core: RaftCore, appliedIndex: number): RaftStatus {
   const { server, role, leadership } = core;
   const { log } = server;
-  return {
+  const status: RaftStatus = {
     nodeId: server.id,
     role: role === "pre-candidate" ? "candidate" : role,
     leader: server.leader,
     term: server.term,
     votedFor: server.votedFor,
-    ...(leadership && server.campaignedByTransfer && { leadsByTransfer: true }),
     isVoter: server.isVoter,
     commitIndex: server.commitIndex,
     appliedIndex,
@@ -92,4 +91,7 @@ function statusOf(core: RaftCore, appliedIndex: number): RaftStatus {
     followers:
       leadership && followerStatuses(leadership.followerSet.all, (node) => server.voters.has(node)),
   };
+  // Servers call this for every request, and a spread would make the literal several times slower.
+  const leadsByTransfer = leadership && server.campaignedByTransfer;
+  return leadsByTransfer ? Object.assign(status, { leadsByTransfer }) : status;
 }

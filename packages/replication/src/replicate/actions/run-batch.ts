@@ -51,6 +51,8 @@ export interface BatchRules extends Partial<
 const MAX_WRITE_BYTES = 64 * 1024 * 1024;
 /** Once a batch's writes, events and keys exceed this, its remaining calls are left for another. */
 const MAX_BATCH_BYTES = 4 * 1024 * 1024;
+/** Room for the writes of a typical single call. */
+const FIRST_WRITE_BYTES = 512;
 
 /** Lets `use` run batches, and then undoes what they did to the state and the timers. */
 export function tentatively<Result>(
@@ -81,7 +83,8 @@ export function runBatch(
     isUnpredictable,
   } = rules;
   const timeMs = (round.timeMs = Math.max(round.timeMs, batch.timeMs));
-  const output = { writer: new ByteWriter(), maxBytes: isUnlimited ? Infinity : MAX_WRITE_BYTES };
+  const writer = ByteWriter.pooled(FIRST_WRITE_BYTES);
+  const output = { writer, maxBytes: isUnlimited ? Infinity : MAX_WRITE_BYTES };
   const scope: BatchScope = {
     program,
     batch,
@@ -130,12 +133,14 @@ export function runBatch(
     const isFull = !isUnlimited && output.writer.length + otherBytes > MAX_BATCH_BYTES;
     if (isFull || endsEarly?.(results.length)) break;
   }
+  const writes = writer.finish();
   const ran = {
     caller,
     sequence,
     timeMs,
     outcomes: outcomes.subarray(0, results.length),
-    writes: output.writer.finish(),
+    // Replicas decode a Buffer into pooled memory, which spares a small round an allocation.
+    writes: Buffer.from(writes.buffer, writes.byteOffset, writes.length),
     timers: timerWrites,
     events,
     ...(calls.some(hasKey) && { keys }),

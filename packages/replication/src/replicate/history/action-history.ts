@@ -1,3 +1,4 @@
+import { BufferPool } from "../../core/buffer-pool.ts";
 import type { Actions } from "../definition/definition.ts";
 import { type Batch, decodeEntry, OUTCOME, type RanBatch } from "../entries/entry.ts";
 import { ValueCopier } from "../state/value-copier.ts";
@@ -40,6 +41,8 @@ export type ActionHistory = History<AppliedAction>;
 
 /** Estimated memory of an action in the history, without its arguments. */
 const ACTION_BYTES = 200;
+/** Holds the calls of rounds, which the history drops in the order of their allocation. */
+const RETAINED_CALLS = new BufferPool();
 
 /** The arguments of the timers that a batch has fired, by position. They are not in its calls. */
 export type TimerArguments = ReadonlyMap<number, readonly unknown[]>;
@@ -78,8 +81,10 @@ export class AppliedRound implements HistoryBatch<AppliedAction> {
 
   add({ calls, outcomes }: RanBatch, fired: TimerArguments): void {
     if (!outcomes.some((outcome) => outcome & OUTCOME.isListed)) return;
-    // A pooled buffer would keep its whole pool alive.
-    this.#batches.push({ calls: new Uint8Array(calls), outcomes, fired });
+    // The decoded bytes would keep a pool of unrelated buffers alive.
+    const retained = RETAINED_CALLS.allocate(calls.length);
+    retained.set(calls);
+    this.#batches.push({ calls: retained, outcomes, fired });
     const copier = new ValueCopier();
     for (const args of fired.values()) copier.copy(args, "the arguments");
     this.bytes += calls.length + ACTION_BYTES * outcomes.length + copier.bytes;

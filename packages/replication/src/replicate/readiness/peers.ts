@@ -307,11 +307,13 @@ export class Peers {
     // The last reports of the members may precede a jump of the shared clock.
     if (isClockShared) return ownMs;
     const nowMs = clock.now();
-    const othersMs = [...this.#peers.values()].flatMap(({ offset }) => {
-      if (!offset) return [];
+    const othersMs: number[] = [];
+    for (const { offset } of this.#peers.values()) {
+      if (!offset) continue;
       const earliestMs = nowMs + offset.minMs;
-      return ownMs >= earliestMs && ownMs <= nowMs + offset.maxMs ? ownMs : earliestMs;
-    });
+      othersMs.push(ownMs >= earliestMs && ownMs <= nowMs + offset.maxMs ? ownMs : earliestMs);
+    }
+    if (othersMs.every((otherMs) => Math.abs(ownMs - otherMs) <= MAX_SKEW_MS)) return ownMs;
     return agreedTime(ownMs, othersMs, log.machine.timeMs);
   }
 

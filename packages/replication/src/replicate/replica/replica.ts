@@ -355,8 +355,12 @@ export class Replica implements StateMachine {
     }
     if (this.version !== this.#program.version) return;
     // Listeners and subscribers count by log index, so they get all batches of a round at once.
-    const events = batches.flatMap((batch) => batch.events.map((event) => ({ index, ...event })));
-    const changedBy = batches.flatMap((batch) => batch.changedBy);
+    const events: TopicEvent[] = [];
+    const changedBy: string[] = [];
+    for (const batch of batches) {
+      for (const event of batch.events) events.push({ index, ...event });
+      changedBy.push(...batch.changedBy);
+    }
     const mayLackEvents =
       !hasEvents || (code !== undefined && code !== codeDigest(this.#program, batches));
     for (const observer of observers) {

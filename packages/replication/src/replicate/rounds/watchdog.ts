@@ -21,6 +21,8 @@ interface Parts {
 const TRIAL_MS = 500;
 /** A limit costs about 0.3 ms, so unsuspected work gets one at most once in this time. */
 const SAMPLE_INTERVAL_MS = 40;
+/** Work without a limit postpones the next one, which on a very busy node would rarely meet a loop. */
+const POSTPONEMENT_MS = 4;
 /** Time for a node to report that it has reached the limit. */
 const REPORT_MS = 5_000;
 
@@ -49,9 +51,10 @@ export class Watchdog {
   /** Returns the limit for work that nothing suspects, which is Infinity while the node is busy. */
   sample(): number {
     const nowMs = this.#clock.now();
-    if (nowMs < this.#nextSampleMs) return Infinity;
-    this.#nextSampleMs = nowMs + SAMPLE_INTERVAL_MS;
-    return this.limitMs;
+    const isDue = nowMs >= this.#nextSampleMs;
+    const postponedMs = isDue ? Infinity : this.#nextSampleMs + POSTPONEMENT_MS;
+    this.#nextSampleMs = Math.min(postponedMs, nowMs + SAMPLE_INTERVAL_MS);
+    return isDue ? this.limitMs : Infinity;
   }
 
   tooSlow(kind: "action" | "query", name: string): ReplicationError {
