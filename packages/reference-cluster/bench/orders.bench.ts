@@ -35,36 +35,37 @@ const CALLERS = 64;
  * the same snapshots on any machine.
  */
 const ORDERS = { warm: 40_000, measured: 160_000 };
+const EQUAL_WORK_ORDERS = { warm: 20_000, measured: 80_000 };
 const QUICK_ORDERS = { warm: 0, measured: 200 };
 const POSTGRES = "PostgreSQL, synchronous standby";
 const EQUAL_PEER = "nginx, Fastify and PostgreSQL, three copies";
 const NODES = 3;
 /** The goals, as multiples of the peers' rates. */
 const GOAL_RATIOS = {
-  throughGateway: { [POSTGRES]: 1.25, [EQUAL_PEER]: 0.75 },
+  throughGateway: { [POSTGRES]: 1.25 },
   insideNodes: { [POSTGRES]: 2 },
-  "all nodes": { [EQUAL_PEER]: 0.85 },
-  "the leader": { [EQUAL_PEER]: 1 },
+  equalWork: { [EQUAL_PEER]: 0.75 },
 };
 
 /**
  * 64 callers place orders over HTTP, durable on a majority of three nodes, all on one machine. The
  * upper bound is a bare `node:http` server that stores nothing, with the same callers.
  *
- * The cluster runs one order service (`--services 1`), as each peer does. Only the equal peer also
- * has its validation, gateway, live counts and third copy. In the second case, there is no gateway
- * or service: each node has the HTTP handler and a third of the callers. The last two cases do the
- * equal peer's work on `replicate()`.
+ * The cluster runs one order service (`--services 1`), as each peer does. In the second case, there
+ * is no gateway or service: each node has the HTTP handler and a third of the callers. Only the
+ * systems of the last case also have the cluster's validation, gateway, live counts and third copy.
  */
 const bench: Bench = defineBench(async (options) => {
   const orders = options.quick ? QUICK_ORDERS : ORDERS;
+  const equalOrders = options.quick ? QUICK_ORDERS : EQUAL_WORK_ORDERS;
+  const equalCount = equalOrders.warm + equalOrders.measured;
 
-  const ours = async (...flags: string[]): Promise<Sample> => {
+  const platform = async (counts: typeof ORDERS, ...flags: string[]): Promise<Sample> => {
     const data = await mkdtemp(join(options.dataDirectory, "orders-"));
     const up = [COMMAND, "up", "--no-workload", "--services", "1", "--port", "0", "--data", data];
     const cluster = new Child([...up, ...flags]);
     try {
-      return await load([await cluster.url()], orders);
+      return await load([await cluster.url()], counts);
     } finally {
       await cluster.interrupt();
       await rm(data, { recursive: true, force: true });
@@ -122,12 +123,13 @@ const bench: Bench = defineBench(async (options) => {
   };
 
   const equalPeer = (): Promise<Sample> =>
-    withEqualPeer(orders.warm + orders.measured, (url) => load([url], orders));
+    withEqualPeer(equalCount, (url) => load([url], equalOrders));
 
   const replicated = async (upstream: "all nodes" | "the leader"): Promise<Sample> => {
     await using data = await mkdtempDisposable(join(options.dataDirectory, "orders-"));
-    const count = orders.warm + orders.measured;
-    return await withReplicatedOrders(data.path, upstream, count, (url) => load([url], orders));
+    return await withReplicatedOrders(data.path, upstream, equalCount, (url) =>
+      load([url], equalOrders),
+    );
   };
 
   const etcd = async (): Promise<Sample> => {
@@ -145,16 +147,15 @@ const bench: Bench = defineBench(async (options) => {
   const hasEtcd = hasProgram("etcd");
   if (!hasEtcd) reportMissingPeer("etcd", "not installed (apt-get install etcd-server)");
   const peers: Record<string, () => Promise<Sample>> = {
-    "Quorate with one shard": () => ours("--shards", "1"),
+    "Quorate with one shard": () => platform(orders, "--shards", "1"),
     ...(!noPostgres && { [POSTGRES]: postgres }),
-    ...(!noPostgres && hasNginx && { [EQUAL_PEER]: equalPeer }),
     ...(hasEtcd && { "etcd, three members": etcd }),
   };
   const rows = [
     await measured<string>(options, {
       case: `orders over HTTP, ${CALLERS} callers`,
       unit: "orders/s",
-      ours,
+      ours: () => platform(orders),
       peers,
       limit: async () => (await peer("nothing")).value,
       ...(!noPostgres && { goal: timesPeers(GOAL_RATIOS.throughGateway) }),
@@ -169,20 +170,19 @@ const bench: Bench = defineBench(async (options) => {
       }),
     }),
   ];
-  for (const upstream of hasNginx ? (["all nodes", "the leader"] as const) : []) {
-    rows.push(
-      await measured<string>(options, {
-        case: `orders on replicate(), nginx to ${upstream}, ${CALLERS} callers`,
-        unit: "orders/s",
-        ours: () => replicated(upstream),
-        ...(!noPostgres && {
-          peers: { [EQUAL_PEER]: equalPeer },
-          goal: timesPeers(GOAL_RATIOS[upstream]),
-        }),
-      }),
-    );
-  }
-  return rows;
+  if (!hasNginx) return rows;
+  const equalWork = await measured<string>(options, {
+    case: `orders with equal work, ${CALLERS} callers`,
+    unit: "orders/s",
+    ours: () => platform(equalOrders),
+    peers: {
+      ...(!noPostgres && { [EQUAL_PEER]: equalPeer }),
+      "replicate(), requests to all nodes": () => replicated("all nodes"),
+      "replicate(), requests to the leader": () => replicated("the leader"),
+    },
+    ...(!noPostgres && { goal: timesPeers(GOAL_RATIOS.equalWork) }),
+  });
+  return [...rows, equalWork];
 });
 export default bench;
 
