@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { closeSync, openSync, readSync, realpathSync, statSync } from "node:fs";
 import { pathToFileURL } from "node:url";
+import { hasNodeFlag } from "@quorate/runtime/threads/internal";
 
 const TYPE_IMPORT = /^(import|export) type [\w\s{},*]+ from ["'].+?["']/gm;
 const SPECIFIER = /(?<!["'])\b(?:from|import|(?:import|require)\s*\()\s*["'](.+?)["']/g;
@@ -41,8 +42,7 @@ export function jobFiles(entry: string): ReadonlyMap<string, JobFile> {
 
 /** Resolves symbolic links as Node.js does for a module. Other URLs than a file's are unchanged. */
 export function realUrl(url: string): string {
-  const flags = [...process.execArgv, process.env["NODE_OPTIONS"]].join(" ");
-  if (PRESERVE_FLAG.test(flags) || process.env["NODE_PRESERVE_SYMLINKS"] === "1") return url;
+  if (hasNodeFlag(PRESERVE_FLAG) || process.env["NODE_PRESERVE_SYMLINKS"] === "1") return url;
   try {
     const parsed = new URL(url);
     return pathToFileURL(realpathSync(parsed)).href + parsed.search + parsed.hash;

@@ -6,6 +6,7 @@
 import nodeModule, { type ResolveFnOutput, type ResolveHookContext } from "node:module";
 import { fileURLToPath } from "node:url";
 import { getHeapSpaceStatistics } from "node:v8";
+import { hasNodeFlag } from "@quorate/runtime/threads/internal";
 
 /** Imports in which a step leaves no state for the next. */
 const STATELESS = [
@@ -36,7 +37,7 @@ export class JobModules {
   constructor(entry: string, maxLeftoverBytes: number) {
     this.#maxLeftoverBytes = maxLeftoverBytes;
     this.#entry = entry;
-    if (hasPreload()) return;
+    if (hasNodeFlag(PRELOAD_FLAG)) return;
     // Node.js does not list a timer after `unref`, and it would run during all later steps.
     globalThis.setInterval = new Proxy(setInterval, {
       apply: (target, self, args): unknown => {
@@ -93,10 +94,6 @@ export class JobModules {
     url.searchParams.set("quorate-reload", String(this.#reloads));
     return url.href;
   }
-}
-
-function hasPreload(): boolean {
-  return PRELOAD_FLAG.test([...process.execArgv, process.env["NODE_OPTIONS"]].join(" "));
 }
 
 function describeGlobals(): string {

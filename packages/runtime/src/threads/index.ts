@@ -3,5 +3,6 @@
  *
  * @packageDocumentation
  */
+export { hasNodeFlag } from "./node-flags.ts";
 export { type ThreadModule, type ThreadProgram, threadProgram } from "./thread-program.ts";
 export { forwardLogs, type LogLine, ThreadLogs } from "./thread-logs.ts";

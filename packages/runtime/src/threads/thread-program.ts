@@ -1,5 +1,9 @@
 import type { WorkerOptions } from "node:worker_threads";
 import { checkPackageFile, moduleUrl } from "../package-files.ts";
+import { hasNodeFlag } from "./node-flags.ts";
+
+/** A thread inherits this flag, with which Node.js refuses to start from a file. */
+const INPUT_TYPE_FLAG = /--input[-_]type/;
 
 /** The location of a thread's main module, relative to the calling module. */
 export interface ThreadModule {
@@ -40,14 +44,9 @@ export function threadProgram(
   if (!url.endsWith(".ts")) {
     const program = new URL(built, url);
     if (createError) checkPackageFile(program, createError);
-    return { program: hasInputType() ? importerOf(program) : program, options: {} };
+    return { program: hasNodeFlag(INPUT_TYPE_FLAG) ? importerOf(program) : program, options: {} };
   }
   return { program: new URL(source, url), options: { execArgv: ["--conditions=@quorate/source"] } };
-}
-
-/** A thread inherits this flag, with which Node.js refuses to start from a file. */
-function hasInputType(): boolean {
-  return /--input[-_]type/.test([...process.execArgv, process.env["NODE_OPTIONS"]].join(" "));
 }
 
 function importerOf(program: URL): URL {
