@@ -3,6 +3,7 @@
  * at a fraction of the cost.
  */
 import type { Codec } from "./codec.ts";
+import { NumberRecords } from "./number-records.ts";
 
 /** Returned instead of a copy if the codec might change or reject the value. */
 export const NOT_COPIED: unique symbol = Symbol("not copied");
@@ -19,6 +20,8 @@ export class CopyReport {
   seen: WeakSet<object> | undefined;
   /** Whether an array or object was already in `seen`. */
   isShared = false;
+  /** The fast path for the objects of one job, which outlasts the other facts. */
+  readonly numberRecords: NumberRecords = new NumberRecords();
 
   visit(container: object): void {
     this.bytes += CONTAINER_BYTES;
@@ -108,8 +111,8 @@ export function copyJson(value: unknown, report: CopyReport, depth = 0): unknown
   if (typeof (value as { readonly toJSON?: unknown }).toJSON === "function") return NOT_COPIED;
   report.visit(value);
   if (isPlainArray(value)) return copyArray(value, report, depth + 1);
-  const isPlain = Object.getPrototypeOf(value) === Object.prototype;
-  return isPlain ? copyObject(value, report, depth + 1) : NOT_COPIED;
+  if (Object.getPrototypeOf(value) !== Object.prototype) return NOT_COPIED;
+  return copyNumberRecord(value, report) ?? copyObject(value, report, depth + 1);
 }
 
 /** The copy shares no memory with a longer string, such as the record that it was cut from. */
@@ -139,6 +142,13 @@ function copyArray(array: readonly unknown[], report: CopyReport, depth: number)
   return copy;
 }
 
+function copyNumberRecord(object: object, report: CopyReport): object | undefined {
+  const { numberRecords } = report;
+  const copy = numberRecords.copy(object);
+  if (copy) report.bytes += (PROPERTY_BYTES + FLOAT_BYTES) * numberRecords.names.length;
+  return copy;
+}
+
 function copyObject(object: object, report: CopyReport, depth: number): unknown {
   const copy: Record<string, unknown> = { ...object };
   let indexSlots = 0;
@@ -160,6 +170,7 @@ function copyObject(object: object, report: CopyReport, depth: number): unknown 
     if (indexSlots > 0 || index < MAX_INDEX_GAP) indexSlots = index + 1;
   }
   report.bytes += SLOT_BYTES * Math.min(indexSlots, MAX_INDEX_SLOTS);
+  report.numberRecords.learn(copy);
   return copy;
 }
 
