@@ -9,7 +9,7 @@ export class MistakeWatch {
   /** Whether the job's function declares too few parameters to receive `pairs` or `write`. */
   readonly #lacksOutput: boolean;
   #hasReturnedData = false;
-  /** The calls of `write` with a position, as an iterator's `forEach` passes it, since the last result. */
+  /** The calls of `write` with a position, as an iterator's `forEach` passes it, in the current call. */
   #positions = 0;
   #isIterated = false;
 
@@ -33,8 +33,8 @@ export class MistakeWatch {
     this.#reject("passed write a second argument; pass one record, as in write({ key, value })");
   }
 
-  /** Called with each result of the job's function. */
-  checkResult(result: unknown): void {
+  /** Ends one call of the job's function: resets the checks of that call, and records its result. */
+  finishCall(result: unknown): void {
     this.#positions = 0;
     this.#isIterated = false;
     if (this.#lacksOutput) this.#hasReturnedData ||= isData(result);

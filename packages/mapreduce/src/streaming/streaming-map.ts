@@ -42,7 +42,7 @@ async function mapToPairs(job: ReduceJob, source: number, task: StreamingTask): 
     map(record) {
       const { length } = lines;
       try {
-        watch.checkResult(map(record, pairs, context));
+        watch.finishCall(map(record, pairs, context));
         hasOutput ||= lines.length > length;
       } catch (error) {
         lines.length = length;
@@ -75,7 +75,7 @@ async function mapToOutput(job: MapJob, source: number, task: StreamingTask): Pr
   await mapRecords(job, source, task, {
     map(record) {
       staged.length = 0;
-      watch.checkResult(map(record, write, context));
+      watch.finishCall(map(record, write, context));
     },
     commit() {
       for (const record of staged) writer.write(record);

@@ -107,7 +107,7 @@ class LineReducer {
         this.#write,
         this.#task.context,
       );
-      this.#watch.checkResult(result);
+      this.#watch.finishCall(result);
     } catch (error) {
       throw reduceFailure(error, key);
     } finally {

@@ -170,7 +170,7 @@ class Reducer {
         : codec.read(bytes, 0, length);
       this.#key = key;
       try {
-        this.watch.checkResult(reduce(key, this.#iterable, this.#write, this.#context));
+        this.watch.finishCall(reduce(key, this.#iterable, this.#write, this.#context));
       } catch (error) {
         if (!values.failure && !this.#failure) throw reduceFailure(error, key);
       }
