@@ -22,10 +22,8 @@ export class CsvRows<F extends Fields = Record<string, "text">> {
   readonly #selected: readonly Column[];
   readonly #toNumber: (text: string) => number;
   readonly #largeIntegers: LargeIntegers | undefined;
-  /** Copied for each row. Its own properties make a column named `__proto__` an ordinary one. */
-  readonly #template: Readonly<Record<string, undefined>>;
   readonly #syntax: CsvSyntax | undefined;
-  #rows: VectorRows | undefined;
+  readonly #rows: VectorRows;
 
   /** @throws {RecordsError} `invalid-input` if a field has no column. */
   constructor(
@@ -45,38 +43,35 @@ export class CsvRows<F extends Fields = Record<string, "text">> {
             index: columnIndex(columns, field.name),
           }))
         : columns.map((name, index) => ({ name, type: "text", isOptional: false, index }));
-    this.#template = Object.fromEntries(this.#selected.map(({ name }) => [name, undefined]));
     this.#syntax = csvSyntaxOf({ delimiter, columns }, options.quoting, options);
-  }
-
-  /** Selects the batch that `scannedRow` reads from. */
-  use(batch: Ranges): void {
-    if (!this.#syntax) return;
-    this.#rows ??= new VectorRows(
+    this.#rows = new VectorRows(
       // A blank text is undefined if it is optional, which a vector cannot express.
       this.#selected.map(({ name, type, isOptional }) => ({
         name,
         type: isOptional && type === "text" ? "text?" : type,
       })),
-      (columns, at, index) => this.#convert(columns.string(at, index)!, this.#selected[at]!),
+      (texts, at, index) => this.#convert(texts.string(at, index)!, this.#selected[at]!),
     );
-    this.#rows.use(batch, this.#syntax);
+  }
+
+  /** Selects the batch that `scannedRow` reads from. */
+  use(batch: Ranges): void {
+    if (this.#syntax) this.#rows.use(batch, this.#syntax);
   }
 
   /** Same as `row`, or undefined if the record needs that. */
   scannedRow(index: number): RowOf<F> | undefined {
-    return this.#rows?.row(index, Flag.REGULAR) as RowOf<F> | undefined;
+    return this.#syntax && (this.#rows.row(index, Flag.REGULAR) as RowOf<F> | undefined);
   }
 
   /** @throws {RecordsError} `invalid-record`, with the column and its value. */
   row(record: string): RowOf<F> {
     const values = this.#split(record);
     checkRowWidth(values, this.#width);
-    const row: Record<string, unknown> = { ...this.#template };
-    for (const column of this.#selected) {
-      row[column.name] = this.#convert(values[column.index]!, column);
-    }
-    return row as RowOf<F>;
+    return this.#rows.parsedRow((at) => {
+      const column = this.#selected[at]!;
+      return this.#convert(values[column.index]!, column);
+    }) as RowOf<F>;
   }
 
   #convert(text: string, { name, type, isOptional }: Column): unknown {

@@ -31,25 +31,28 @@ export interface Ranges {
 }
 
 /**
- * Decodes the records of a batch to strings. The batch is validated as a whole, which costs a
- * fraction of validating each record.
+ * Decodes the records of a batch to strings. The first call of `text` validates the whole batch,
+ * which costs a fraction of validating each record, and nothing if vectors serve all records.
  */
 export class RecordTexts {
   #bytes: Uint8Array = new Uint8Array();
+  #start = 0;
   #limit = 0;
-  /** The encoding of the batch. With "other", some of its records may still be valid UTF-8. */
-  #encoding: Encoding = "ascii";
+  /** The encoding of the batch, once known. With "other", some records may still be valid UTF-8. */
+  #encoding: Encoding | undefined;
 
   /** Selects the batch that `text` reads from. */
   use({ bytes, starts, ends, count }: Ranges): void {
     this.#bytes = bytes;
+    this.#start = starts[0] ?? 0;
     this.#limit = count === 0 ? 0 : ends[count - 1]!;
-    this.#encoding = encodingOf(bytes.subarray(starts[0], this.#limit));
+    this.#encoding = undefined;
   }
 
   /** @throws {RecordsError} `invalid-record` if the bytes are not UTF-8. */
   text(start: number, end: number): string {
     const bytes = this.#bytes;
+    this.#encoding ??= encodingOf(bytes.subarray(this.#start, this.#limit));
     if (this.#encoding === "ascii") return slices.latin1Slice.call(bytes, start, end);
     const isText =
       this.#encoding === "utf8" ? this.#isAligned(start, end) : isUtf8(bytes.subarray(start, end));

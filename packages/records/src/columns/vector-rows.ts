@@ -25,6 +25,8 @@ export class VectorRows {
   readonly #vectors: readonly Vector[];
   readonly #build: Builder;
   readonly #other: (position: number) => unknown;
+  /** A builder that takes nothing from the vectors, for `parsedRow`. */
+  #parsed: { readonly vectors: readonly Vector[]; readonly build: Builder } | undefined;
   /** The decoded window, and the record that is being built. */
   #first = 0;
   #end = 0;
@@ -57,6 +59,15 @@ export class VectorRows {
     if (this.#columns.flag(index) < flag) return undefined;
     this.#index = index;
     return this.#build(this.#vectors, index - this.#first, this.#other);
+  }
+
+  /** Builds a row from the values of a parser, given by the position of each field. */
+  parsedRow(valueAt: (position: number) => unknown): object {
+    if (!this.#parsed) {
+      const vectors = this.#vectors.map(({ name, position }) => new Vector(name, position));
+      this.#parsed = { vectors, build: builderOf(vectors) };
+    }
+    return this.#parsed.build(this.#parsed.vectors, 0, valueAt);
   }
 }
 

@@ -39,7 +39,6 @@ export class JsonFields<F extends Fields> {
   readonly #largeIntegers: LargeIntegers | undefined;
   readonly #single = { starts: new Uint32Array(1), ends: new Uint32Array(1) };
   #batch: Ranges = EMPTY_BATCH;
-  #hasTexts = false;
 
   /** @throws {RecordsError} `invalid-option` */
   constructor(fields: F, options?: NumberFormat & JsonOptions) {
@@ -55,7 +54,7 @@ export class JsonFields<F extends Fields> {
   /** Selects the batch that `row` reads from. */
   use(batch: Ranges): void {
     this.#batch = batch;
-    this.#hasTexts = false;
+    this.#texts.use(batch);
     this.#rows.use(batch);
   }
 
@@ -86,16 +85,12 @@ export class JsonFields<F extends Fields> {
 
   /** The slow path, for records that the scanner does not handle. */
   #parseRow(index: number): object {
-    if (!this.#hasTexts) this.#texts.use(this.#batch);
-    this.#hasTexts = true;
     const { starts, ends } = this.#batch;
     const record = new JsonRecord(this.#texts.text(starts[index]!, ends[index]!));
-    return Object.fromEntries(
-      this.#specs.map(({ name }, field) => [
-        name,
-        this.#convert(field, record.value(name), () => record.source(name)),
-      ]),
-    );
+    return this.#rows.parsedRow((field) => {
+      const { name } = this.#specs[field]!;
+      return this.#convert(field, record.value(name), () => record.source(name));
+    });
   }
 
   /** @param source Returns the value as it is written in the record. */
