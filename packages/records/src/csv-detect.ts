@@ -47,10 +47,18 @@ export class AmbiguousCsv extends RecordsError {
   }
 }
 
-/** @throws {AmbiguousCsv} */
-export function detectDelimiter(rowsBy: (delimiter: string) => HeadRows, hints: Hints): string {
+/**
+ * @param maySplit False for a delimiter that the file is known not to contain.
+ * @throws {AmbiguousCsv}
+ */
+export function detectDelimiter(
+  rowsBy: (delimiter: string) => HeadRows,
+  maySplit: (delimiter: string) => boolean,
+  hints: Hints,
+): string {
+  const candidates = DELIMITERS.filter(maySplit);
   const splitting = (index: number): string[] =>
-    DELIMITERS.filter((delimiter) => rowsBy(delimiter).width(index) > 1);
+    candidates.filter((delimiter) => rowsBy(delimiter).width(index) > 1);
   const byComma = rowsBy(",");
   // A single column gets the delimiter that a spreadsheet would have quoted in its values.
   const ofOneColumn = hints.hasDecimalComma ? ";" : ",";

@@ -154,6 +154,8 @@ function parseHead(head: Buffer, extent: Extent, options: CsvHeadOptions): CsvHe
   const parsed = new Map<string, HeadRows>();
   const rowsBy = (delimiter: string): HeadRows =>
     parsed.getOrInsertComputed(delimiter, () => new HeadRows(layout, delimiter));
+  // Cutting the rows for each delimiter is much of the cost of a small file.
+  const maySplit = (delimiter: string): boolean => extent !== "whole" || head.includes(delimiter);
   const known = options.delimiter ?? excel?.[1];
   const hints: Hints = {
     hasNoTitles: !header || skipRows !== undefined,
@@ -165,7 +167,7 @@ function parseHead(head: Buffer, extent: Extent, options: CsvHeadOptions): CsvHe
     width: columns?.length,
     names: columns ? [] : (options.expectedNames ?? []),
   };
-  const separator = known ?? detectDelimiter(rowsBy, hints);
+  const separator = known ?? detectDelimiter(rowsBy, maySplit, hints);
   const isEmpty = !rowsBy(separator).at(0);
   const first = header && !isEmpty ? detectHeader(rowsBy(separator), separator, hints) : 0;
   const sample = rowsBy(separator).at(first);
@@ -204,7 +206,8 @@ const RETURN = 0x0d;
 function detectLineEnd(head: Buffer, extent: Extent, quoting: boolean): "\n" | "\r" {
   let isQuoted = false;
   let isAfterReturn = false;
-  for (const [at, byte] of head.entries()) {
+  for (let at = 0; at < head.length; at++) {
+    const byte = head[at];
     if (!isQuoted && byte === LINE_FEED) return "\n";
     if (isAfterReturn && byte !== RETURN) return "\r";
     isAfterReturn = !isQuoted && byte === RETURN;

@@ -28,8 +28,8 @@ export interface Disk {
   isDirectory(path: string): boolean;
   /** Resolves the symbolic links in an existing path. Omit it if the disk has no links. */
   realPath?(path: string): string;
-  /** Returns an ID that the hard links of a file share, if it has several. */
-  hardLinkId?(path: string): string | undefined;
+  /** Returns undefined for a missing path. Omit it if the disk has no links. @internal */
+  linkStatus?(path: string): LinkStatus | undefined;
   /** Whether a volume is mounted at an existing path. Omit it if the disk has no volumes. */
   isMountPoint?(path: string): boolean;
   /** Makes a directory's entries durable. */
@@ -40,7 +40,15 @@ export interface Disk {
 export const PRIVATE_MODE = 0o700;
 
 /** The operations that find input files. */
-export type FileTree = Pick<Disk, "list" | "exists" | "isDirectory" | "realPath" | "hardLinkId">;
+export type FileTree = Pick<Disk, "list" | "exists" | "isDirectory" | "realPath" | "linkStatus">;
+
+/** How a path leads to its file. */
+export interface LinkStatus {
+  /** A dangling link is a symbolic one whose target is missing. */
+  readonly kind: "direct" | "symbolic" | "dangling";
+  /** An ID that the hard links of the file share, if it has several. */
+  readonly hardLinkId: string | undefined;
+}
 
 export interface DiskWriter {
   /** Appends all the bytes. The caller may reuse the array afterwards. */

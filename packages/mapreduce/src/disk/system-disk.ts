@@ -21,7 +21,7 @@ import { devNull, hostname } from "node:os";
 import { dirname, join } from "node:path";
 import { FileSystemError } from "@quorate/runtime";
 import { fileSystemError, makeDirectoriesSync } from "@quorate/runtime/internal";
-import type { Disk, DiskReader, DiskWriter, FileIdentity, FileStatus } from "./disk.ts";
+import type { Disk, DiskReader, DiskWriter, FileIdentity, FileStatus, LinkStatus } from "./disk.ts";
 
 /** By device number. A plan holds a volume's name for each of its files, so they share the string. */
 const volumes = new Map<number, string>();
@@ -39,11 +39,7 @@ export const systemDisk: Disk = {
   isDirectory: (path) =>
     attempt("stat", path, () => statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false),
   realPath: (path) => attempt("stat", path, () => realpathSync.native(path)),
-  hardLinkId: (path) => {
-    const options = { bigint: true, throwIfNoEntry: false } as const;
-    const stats = attempt("stat", path, () => statSync(path, options));
-    return stats && stats.nlink > 1n ? `${stats.dev}:${stats.ino}` : undefined;
-  },
+  linkStatus: (path) => attempt("stat", path, () => linkStatus(path)),
   isMountPoint: (path) => attempt("stat", path, () => isMountPoint(path)),
   syncDirectory: (path) => attempt("sync directory", path, () => syncDirectory(path)),
 };
@@ -142,6 +138,16 @@ class SystemReader extends SystemHandle implements DiskReader {
 function identityOf({ dev, ino, mtimeMs }: Stats): FileIdentity {
   const volume = volumes.getOrInsertComputed(dev, () => `${hostname()}:${dev}`);
   return { volume, number: ino, modifiedAtMs: mtimeMs };
+}
+
+function linkStatus(path: string): LinkStatus | undefined {
+  const options = { bigint: true, throwIfNoEntry: false } as const;
+  const own = lstatSync(path, options);
+  if (!own) return undefined;
+  const file = own.isSymbolicLink() ? statSync(path, options) : own;
+  if (!file) return { kind: "dangling", hardLinkId: undefined };
+  const hardLinkId = file.nlink > 1n ? `${file.dev}:${file.ino}` : undefined;
+  return { kind: file === own ? "direct" : "symbolic", hardLinkId };
 }
 
 function isMountPoint(path: string): boolean {

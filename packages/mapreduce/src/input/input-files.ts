@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { normalize, sep } from "node:path";
-import { isHiddenFileName, withoutRepeatedLinks } from "@quorate/records/internal";
+import { isHiddenFileName, type Link, withoutRepeatedLinks } from "@quorate/records/internal";
 import { FileSystemError } from "@quorate/runtime";
 import { GLOBSTAR, Minimatch } from "minimatch";
 import type { Disk, FileTree } from "../disk/disk.ts";
@@ -35,8 +35,8 @@ export function leavingOut<T>(directories: readonly string[], find: () => T): T 
  *
  * Directories are read recursively. Names that start with `_` or `.`, such as `_SUCCESS`, are
  * skipped, so one job's output can be the next job's input. As in Spark, a name such as
- * `_type=order` is a partition and is read. Symbolic links are followed, and each directory and file is read
- * once per path. An interrupted replacement of an output is completed first; see `recoverOutput`.
+ * `_type=order` is a partition and is read. Symbolic links are followed, dangling ones are skipped,
+ * and each directory and file is read once per path. An interrupted replacement of an output is completed first; see `recoverOutput`.
  *
  * @param s3 The listing of the `s3://` paths.
  * @param results Watches the results of other jobs that the paths reach.
@@ -144,8 +144,8 @@ class FileSearch {
    * match under only one of a directory's names, so it skips only those that it is inside of.
    */
   readonly #entered = new Set<string>();
-  /** The path of each file, by its directory's real path and its name, to omit duplicates. */
-  readonly #found = new Map<string, string>();
+  /** The files, by their directory's real path and their name, to omit duplicates. */
+  readonly #found = new Map<string, Link>();
 
   constructor(scope: SearchScope, directory: string, glob?: Minimatch) {
     const disk = scope.storage.tree;
@@ -159,12 +159,7 @@ class FileSearch {
       .map((path) => this.#realPath(path))
       .filter((path) => !isWithin(real, path));
     this.#enter(directory);
-    const links = [...this.#found].map(([entry, path]) => {
-      const realPath = this.#realPath(path);
-      const id = disk.hardLinkId?.(path) ?? realPath;
-      return { path, id, isSymbolic: normalize(realPath) !== normalize(entry) };
-    });
-    this.files = withoutRepeatedLinks(links).map(({ path }) => path);
+    this.files = withoutRepeatedLinks([...this.#found.values()]).map(({ path }) => path);
   }
 
   #enter(directory: string): void {
@@ -202,10 +197,18 @@ class FileSearch {
       if (mayContainMatches) this.#enter(path);
       return;
     }
-    const real = `${directory}/${name}`;
-    if (!isWanted || this.#found.has(real)) return;
-    if (this.#own.length > 0 && this.#isOwn(this.#realPath(path))) return;
-    this.#found.set(real, path);
+    if (isWanted) this.#addFile(path, normalize(`${directory}/${name}`));
+  }
+
+  /** @param entry The real path of the file's directory, joined with its name. */
+  #addFile(path: string, entry: string): void {
+    if (this.#found.has(entry)) return;
+    const link = this.#disk.linkStatus?.(path);
+    if (link?.kind === "dangling") return;
+    const real = link?.kind === "direct" ? entry : this.#realPath(path);
+    if (this.#isOwn(real)) return;
+    const isSymbolic = real !== entry && normalize(real) !== entry;
+    this.#found.set(entry, { path, id: link?.hardLinkId ?? real, isSymbolic });
   }
 
   #isOwn(real: string): boolean {
@@ -214,7 +217,7 @@ class FileSearch {
     return isOwn;
   }
 
-  /** Returns a dangling link unchanged, so that opening it reports the error. */
+  /** Returns a missing path unchanged, so that opening it reports the error. */
   #realPath(path: string): string {
     return this.#disk.realPath && this.#disk.exists(path) ? this.#disk.realPath(path) : path;
   }

@@ -16,9 +16,8 @@ const SEARCH_BYTES = 4_096;
 export function openLineAt(file: string, reader: DiskReader, end: number): OpenLine | undefined {
   const { size: bytes } = reader;
   for (let at = end - 1; at < bytes; at += SEARCH_BYTES) {
-    const chunk = new Uint8Array(Math.min(SEARCH_BYTES, bytes - at));
-    reader.read(chunk, at);
-    if (chunk.some(isLineEnd)) return undefined;
+    const chunk = Buffer.allocUnsafe(Math.min(SEARCH_BYTES, bytes - at));
+    if (chunk.subarray(0, reader.read(chunk, at)).some(isLineEnd)) return undefined;
   }
   return { file, bytes, checksum: checksumOf(reader, bytes) };
 }

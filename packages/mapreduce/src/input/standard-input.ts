@@ -1,6 +1,4 @@
 import { createReadStream, fstatSync } from "node:fs";
-import { Socket } from "node:net";
-import { ReadStream, isatty } from "node:tty";
 import { MapReduceError } from "../mapreduce-error.ts";
 
 let isConsumed = false;
@@ -17,7 +15,10 @@ export async function* standardInput(): AsyncIterable<Uint8Array> {
   yield* openStandardInput();
 }
 
+/** Loads `node:net` and `node:tty` only here, because every thread would pay for an import. */
 function openStandardInput(): AsyncIterable<Uint8Array> {
+  const { Socket } = process.getBuiltinModule("node:net");
+  const { isatty, ReadStream } = process.getBuiltinModule("node:tty");
   const descriptor = 0;
   if (isatty(descriptor)) return new ReadStream(descriptor);
   const stat = fstatSync(descriptor);

@@ -168,6 +168,13 @@ describe("symbolic links", () => {
     ]);
   });
 
+  it("without a target are skipped in a directory or glob, as in a stream, unless a path names one", () => {
+    put("in/a.log");
+    link("in/removed.log", "in/current.log");
+    expect(found(systemDisk, "in", "in/*.log")).toEqual(["in/a.log", "in/a.log"]);
+    expect(() => found(systemDisk, "in/current.log")).toThrow("current.log");
+  });
+
   it("to the job's own output are skipped, whether to a directory or to a file", () => {
     put("in/file", "out/part-0");
     link("out", "in/results");
