@@ -43,6 +43,8 @@ import { messageOf, Validator } from "@quorate/runtime/options/internal";
  * - `version-mismatch`: the state is newer than this node's code, or its migration failed.
  * - `not-empty`: a backup cannot be restored into a cluster whose state a call has changed.
  * - `key-reused`: the idempotency key belongs to a call with another action or other arguments.
+ * - `history-missing`: the stored history does not have the changes or the state. The message
+ *   says which.
  * - `too-slow`: an action or a query did not return within `actionTimeoutMs`. It had no effect.
  */
 export type ReplicationErrorCode =
@@ -65,6 +67,7 @@ export type ReplicationErrorCode =
   | "version-mismatch"
   | "not-empty"
   | "key-reused"
+  | "history-missing"
   | "too-slow";
 
 /** Validates the options and arguments of this package. */
@@ -90,6 +93,7 @@ export class ReplicationError extends QuorateError<ReplicationErrorCode> {
       "version-mismatch",
       "not-empty",
       "key-reused",
+      "history-missing",
       "too-slow",
     ]);
   }

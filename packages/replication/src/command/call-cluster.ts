@@ -16,9 +16,11 @@ import {
 import { integerFlag, usageError } from "./command-line.ts";
 import type { Flags } from "./command.ts";
 
-const TIMEOUT_MS = { file: 3_600_000, other: 30_000 };
+const TIMEOUT_MS = { long: 3_600_000, other: 30_000 };
 /** These change nothing in the cluster, so any failure can be retried. */
-const READS: readonly OperationName[] = ["status", "get", "timers", "backup"];
+const READS: readonly OperationName[] = ["status", "get", "getAt", "history", "timers", "backup"];
+/** These replay the history. */
+const REPLAYS: readonly OperationName[] = ["getAt", "history", "restoreAt"];
 /** After these errors, nothing has changed and another node may succeed. */
 const RETRIED = ["unavailable", "stopped", "overloaded", "version-mismatch"];
 
@@ -42,7 +44,7 @@ export async function callCluster<Name extends OperationName>(
   const timeoutMs = integerFlag(
     flags,
     "timeout-ms",
-    TIMEOUT_MS[files ? "file" : "other"],
+    TIMEOUT_MS[files || REPLAYS.includes(name) ? "long" : "other"],
     2 ** 31 - 1,
   );
   const tls = tlsOf(flags);

@@ -13,6 +13,8 @@ export const EXIT = {
   forbidden: 5,
 } as const;
 
+export const DEFAULT_LIMIT = 100;
+
 /** A flag with a `value` takes one. `env` names the variable that it defaults to. */
 export const FLAGS = {
   nodes: {
@@ -28,11 +30,20 @@ export const FLAGS = {
   ca: { value: "file", env: "QUORATE_REPLICATE_CA", help: "TLS: the certificate authority" },
   cert: { value: "file", env: "QUORATE_REPLICATE_CERT", help: "TLS: an operator's certificate" },
   key: { value: "file", env: "QUORATE_REPLICATE_KEY", help: "TLS: its private key" },
-  "timeout-ms": { value: "ms", help: "time for one node (default: 30000, and 3600000 for a file)" },
+  "timeout-ms": {
+    value: "ms",
+    help: "time for one node (default: 30000, and 3600000 for a file or the history)",
+  },
   json: { help: "print one line of JSON" },
   version: { help: "print the version" },
   help: { help: "print this text" },
-  backup: { value: "file", help: "read this backup, or the newest in a directory" },
+  backup: { value: "source", help: "read this file, directory or s3:// location, and no node" },
+  at: { value: "moment", help: "a time, an age such as 15m, or a position" },
+  before: { value: "moment", help: "same as --at, but without the change at that moment" },
+  since: { value: "moment", help: "a time, an age such as 15m, or a position (default: 1h)" },
+  until: { value: "time", help: "no changes after this time" },
+  path: { value: "path", help: "only this part of the state" },
+  action: { value: "name", help: "only the calls of this action" },
   limit: { value: "count", help: "entries of each list, Map, Set or object (default: 100)" },
   prefix: { value: "text", help: "only timers whose name starts with this" },
   failed: { help: "only timers whose action threw" },

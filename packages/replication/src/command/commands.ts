@@ -1,15 +1,6 @@
 /** The commands of `quorate-replicate`. */
-import { readdir, stat } from "node:fs/promises";
-import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { systemFileSystem, systemRandom } from "@quorate/runtime";
-import {
-  printable,
-  printError,
-  printLine,
-  printLines,
-  printRows,
-} from "@quorate/runtime/command-line/internal";
+import { printError, printLine, printRows } from "@quorate/runtime/command-line/internal";
 import {
   createFile,
   ENCRYPTED_HEAD_BYTES,
@@ -17,34 +8,31 @@ import {
   readChunks,
 } from "@quorate/runtime/internal";
 import { canonicalAddress } from "../identity/member-address.ts";
-import { readBackup } from "../replicate/backups/backup-file.ts";
-import { newestBackup } from "../replicate/backups/location.ts";
 import { SnapshotFile } from "../driver/snapshot/snapshot-file.ts";
-import { preview, valueAt } from "../replicate/operator/preview.ts";
-import {
-  type ClusterReport,
-  MAX_LIMIT,
-  OperatorError,
-  type StateReport,
-} from "../replicate/operator/protocol.ts";
+import { type ClusterReport, MAX_LIMIT, OperatorError } from "../replicate/operator/protocol.ts";
 import { callCluster } from "./call-cluster.ts";
 import { integerFlag, usageError } from "./command-line.ts";
-import { type Command, EXIT, type Flags } from "./command.ts";
+import { type Command, DEFAULT_LIMIT, EXIT, type Flags } from "./command.ts";
+import { confirm } from "./confirm.ts";
 import { formatPreview } from "./format-preview.ts";
-import { parsePath } from "./paths.ts";
-
-const DEFAULT_LIMIT = 100;
+import { chosenMoment } from "./moments.ts";
+import { get, history, restoreTo } from "./state-commands.ts";
 
 export const COMMANDS: Readonly<Record<string, Command>> = {
   status: {
-    help: "Show the leader, and each member's role, version, lag and problems.",
+    help: "Show the leader, and each member's role, version, build, lag and problems.",
     run: status,
   },
   get: {
     args: "[path]",
     help: "Print the state, or the part at a path such as rooms.lobby.posts[0].",
-    flags: ["limit", "backup"],
+    flags: ["at", "before", "limit", "backup"],
     run: get,
+  },
+  history: {
+    help: "List the calls that have changed the state, with what each has written.",
+    flags: ["since", "until", "path", "action", "limit", "backup"],
+    run: history,
   },
   "members remove": {
     args: "<address>",
@@ -84,8 +72,8 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   },
   restore: {
     args: "[file]",
-    help: "Load a backup from this machine into a new cluster.",
-    flags: ["empty", "yes"],
+    help: "Return the state to an earlier moment, or load a backup into a new cluster.",
+    flags: ["at", "before", "path", "empty", "yes"],
     run: restore,
   },
 };
@@ -98,11 +86,12 @@ async function status(_: readonly string[], flags: Flags): Promise<number> {
     await printLine(
       `cluster ${clusterId ?? "(no ID yet)"}, state version ${stateVersion}, leader ${leader ?? "none"}: ${isHealthy ? "healthy" : "NOT healthy"}`,
     );
-    const rows = members.map(({ address, role, state, version, lag }) => ({
+    const rows = members.map(({ address, role, state, version, build, lag }) => ({
       address,
       role,
       state,
       version: version ?? "?",
+      build: build ?? "?",
       lag: lag ?? "?",
     }));
     await printRows(rows, {}, "no members");
@@ -111,9 +100,18 @@ async function status(_: readonly string[], flags: Flags): Promise<number> {
       await printLine(
         `state size: ${mebibytes(report.stateBytes)} of ${mebibytes(report.quotaBytes)} MiB`,
       );
+    if (report.history) await printLine(describeHistory(report.history));
     for (const line of problemLines(report)) await printLine(line);
   }
   return isHealthy ? 0 : EXIT.negative;
+}
+
+function describeHistory({ sinceMs, backupLagMs }: NonNullable<ClusterReport["history"]>): string {
+  const start =
+    sinceMs === null ? "no state is stored yet" : `since ${new Date(sinceMs).toISOString()}`;
+  const lag =
+    backupLagMs === null ? "no backups" : `backups ${(backupLagMs / 1_000).toFixed(1)} s behind`;
+  return `history: ${start}, ${lag}`;
 }
 
 /** Omits what each of the others says about a member that is down. */
@@ -126,33 +124,6 @@ function problemLines({ members }: ClusterReport): string[] {
       .filter((problem) => state === "down" || !isRepetition(problem))
       .map((problem) => `${address}: ${problem}`),
   );
-}
-
-async function get([text = ""]: readonly string[], flags: Flags): Promise<void> {
-  const path = parsePath(text);
-  const limit = integerFlag(flags, "limit", DEFAULT_LIMIT, MAX_LIMIT);
-  const report =
-    flags.backup === undefined
-      ? await callCluster(flags, "get", { path, limit })
-      : await getFromBackup(flags.backup, path, limit);
-  if (flags.json) return printLine(JSON.stringify(report));
-  await printLines(formatPreview(report.value).split("\n"));
-  if (!report.isComplete) printError("Parts are omitted. Pass a longer path, or a higher --limit.");
-}
-
-async function getFromBackup(
-  location: string,
-  path: readonly string[],
-  limit: number,
-): Promise<StateReport & { createdAtMs: number | undefined }> {
-  const isDirectory = (await stat(location)).isDirectory();
-  const name = isDirectory ? newestBackup(await readdir(location)) : "";
-  if (name === undefined) throw new OperatorError("not-found", `${location} has no backup`);
-  const file = join(location, name);
-  const { state, index, version, createdAtMs } = await readBackup(systemFileSystem, file);
-  const found = valueAt(state, path);
-  if ("missing" in found) throw new OperatorError("not-found", found.missing);
-  return { index, version, createdAtMs, ...preview(found.value, limit) };
 }
 
 async function remove([given]: readonly string[], flags: Flags): Promise<void> {
@@ -266,8 +237,11 @@ async function backup([path = ""]: readonly string[], flags: Flags): Promise<voi
 }
 
 async function restore([path]: readonly string[], flags: Flags): Promise<void> {
-  if ((path === undefined) !== (flags.empty ?? false))
-    throw usageError("restore takes either a file or --empty", "restore");
+  const moment = chosenMoment(flags, "restore");
+  if ([path, flags.empty, moment].filter((given) => given !== undefined).length !== 1)
+    throw usageError("restore takes one of --at, --before, a file and --empty", "restore");
+  if (moment) return restoreTo(moment, flags);
+  if (flags.path !== undefined) throw usageError("--path needs --at or --before", "restore");
   if (path === undefined) {
     await confirm(
       flags,
@@ -287,29 +261,6 @@ async function restore([path]: readonly string[], flags: Flags): Promise<void> {
     await file.close();
   }
   await printResult(flags, { restored: path }, `restored ${path}`);
-}
-
-/** Asks on the terminal, unless `--yes` is given. Throws if the answer is not yes. */
-async function confirm(flags: Flags, question: (cluster: string) => string): Promise<void> {
-  if (flags.yes) return;
-  if (!process.stdin.isTTY)
-    throw new OperatorError(
-      "unconfirmed",
-      "this cannot be undone; pass --yes to confirm it without a terminal",
-    );
-  const cluster = describeCluster(await callCluster(flags, "status", {}));
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
-  const answer = await new Promise<string>((resolve) => {
-    terminal.once("close", () => resolve(""));
-    terminal.question(`${printable(question(cluster))} [y/N] `, resolve);
-  });
-  terminal.close();
-  if (!/^y(es)?$/i.test(answer.trim()))
-    throw new OperatorError("unconfirmed", "nothing was changed");
-}
-
-function describeCluster({ clusterId, members }: ClusterReport): string {
-  return `the cluster ${clusterId ?? "without an ID"} (${members.map(({ address }) => address).join(", ")})`;
 }
 
 function printResult({ json }: Flags, result: object, text: string): Promise<void> {

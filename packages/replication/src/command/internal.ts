@@ -16,6 +16,7 @@ import { COMMANDS } from "./commands.ts";
 
 const EXIT_BY_CODE: ReadonlyMap<unknown, number> = new Map([
   ["not-found", EXIT.negative],
+  ["history-missing", EXIT.negative],
   ["unavailable", EXIT.unavailable],
   ["overloaded", EXIT.unavailable],
   ["stopped", EXIT.unavailable],

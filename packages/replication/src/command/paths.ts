@@ -18,3 +18,12 @@ export function parsePath(path: string): string[] {
   const form = 'rooms.lobby.posts[0] or users["ada@example.com"]';
   throw usageError(`the path ${describeValue(path)} must have a form such as ${form}`, "get");
 }
+
+/** The reverse of `parsePath`. */
+export function formatPath(keys: readonly string[]): string {
+  const steps = keys.map((key) => {
+    if (/^\d+$/.test(key)) return `[${key}]`;
+    return /^[\w$-]+$/.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`;
+  });
+  return steps.join("").replace(/^\./, "");
+}

@@ -94,6 +94,11 @@ export class ByteReader {
     return this.#bytes.subarray(at, this.#end);
   }
 
+  /** Same as `rest`, without reading them. */
+  peek(): Uint8Array {
+    return this.#bytes.subarray(this.#at, this.#end);
+  }
+
   skip(length: number): this {
     this.#advance(length);
     return this;

@@ -12,6 +12,10 @@ export type {
   TimerSetup,
 } from "./definition/contexts.ts";
 export type { ActionEvent, StateChange } from "./history/action-history.ts";
+export type { CallChange, Change, ChangeNotice } from "./history/change.ts";
+export type { Changes, ChangesOptions } from "./protocol/follow-changes.ts";
+export type { HistoryOptions } from "./archive/history-options.ts";
+export type { HistoryStatus } from "./archive/stored-history.ts";
 export { openBackup, type StateBackup } from "./backups/backup-file.ts";
 export type { BackupMetrics, BackupOptions } from "./backups/backup-schedule.ts";
 export type { ClientLimits } from "./server/client-server.ts";

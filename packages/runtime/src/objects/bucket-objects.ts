@@ -15,6 +15,8 @@ import type { ObjectStore, StoreErrorClass } from "./object-store.ts";
 interface Settings {
   /** Prepended to every name, and omitted from listings. */
   readonly prefix?: string | undefined;
+  /** Whether listings omit the names that have a slash, which the server then skips. */
+  readonly isFlat?: boolean | undefined;
   /** Ends all requests, which reject with its reason. */
   readonly signal?: AbortSignal | undefined;
   readonly clock?: Clock | undefined;
@@ -27,7 +29,7 @@ interface Settings {
  */
 export function bucketObjects(
   configure: () => BucketOptions,
-  { prefix = "", signal, clock = systemClock, random = systemRandom }: Settings,
+  { prefix = "", isFlat, signal, clock = systemClock, random = systemRandom }: Settings,
   StoreError: StoreErrorClass = S3Error,
 ): ObjectStore {
   function rethrow(error: unknown): never {
@@ -49,7 +51,7 @@ export function bucketObjects(
   };
   return {
     async list() {
-      const objects = await listObjects(bucket, prefix).catch(rethrow);
+      const objects = await listObjects(bucket, prefix, isFlat).catch(rethrow);
       // Other tools create an object named like the prefix as a directory marker.
       return objects
         .filter(({ key }) => key !== prefix)

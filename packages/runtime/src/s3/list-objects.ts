@@ -11,13 +11,22 @@ export interface ListedObject {
 /**
  * Lists the objects whose keys start with `prefix`, sorted by key. The pages are separate requests,
  * so the result is not a snapshot.
+ *
+ * @param isFlat Omits the keys that have a slash after the prefix.
  */
-export async function listObjects(bucket: S3Bucket, prefix: string): Promise<ListedObject[]> {
+export async function listObjects(
+  bucket: S3Bucket,
+  prefix: string,
+  isFlat = false,
+): Promise<ListedObject[]> {
   const objects: ListedObject[] = [];
   let token: string | undefined;
   do {
     const input = { Prefix: prefix, EncodingType: "url", ContinuationToken: token } as const;
-    const page = await bucket.send("listObjectsV2", input);
+    const page = await bucket.send("listObjectsV2", {
+      ...input,
+      ...(isFlat && { Delimiter: "/" }),
+    });
     if (page.IsTruncated === undefined) throw bucket.notS3("did not return an object listing");
     for (const entry of page.Contents ?? []) {
       objects.push(objectOf(bucket, entry, prefix, page.EncodingType === "url"));

@@ -122,7 +122,7 @@ export function runBatch(
     if (hasChanged && !isTimerCall(call)) hasOnlyTimers = false;
     if (result.timers) for (const write of result.timers) timerWrites.push([position, write]);
     for (const event of result.events ?? []) {
-      events.push(event);
+      events.push({ ...event, call: position });
       otherBytes += event.bytes;
     }
     if (result.key) {

@@ -20,6 +20,8 @@ export const REPLICATE_METRICS: MetricTable<
   failedTimers: ["gauge", "Timers whose action threw."],
   idempotencyKeys: ["gauge", "Stored idempotency keys."],
   clients: ["gauge", "Clients that this node serves."],
+  historyBytes: ["gauge", "Size of the history on this node's disk."],
+  backupLagMs: ["gauge", "On the leader, how far the location of the backups is behind."],
   backups: ["counter", "Scheduled backups that this node has written and verified."],
   failedBackups: ["counter", "Attempts at a scheduled backup that have failed on this node."],
   backupTimestampMs: ["gauge", "When this node last knew that the newest backup was current."],

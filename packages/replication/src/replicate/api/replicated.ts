@@ -2,9 +2,12 @@ import type { NetworkAddress, TlsOptions } from "@quorate/transport/tcp";
 import type { MemberHealth, MemberMetrics, RemoveOptions } from "../../member/member.ts";
 import type { WaitOptions } from "../../replicated-log.ts";
 import type { ReplicationError } from "../../replication-error.ts";
+import type { HistoryStatus } from "../archive/stored-history.ts";
 import type { BackupMetrics } from "../backups/backup-schedule.ts";
 import type { ActionCalls, ActionsOf, QueriesOf, StateOf } from "../definition/definition.ts";
 import type { ActionEvent, StateChange } from "../history/action-history.ts";
+import type { Change } from "../history/change.ts";
+import type { Changes, ChangesOptions, EventOf } from "../protocol/follow-changes.ts";
 import type { CallMetrics } from "../protocol/pending-calls.ts";
 import type { TimerControl } from "../timers/timer-control.ts";
 
@@ -65,6 +68,14 @@ export interface Replicated<
    * can use `readLocal`.
    */
   onChange(listener: (change: StateChange) => void): () => void;
+  /**
+   * Reads each change after a position, once and in order, and then waits for more. The nodes need
+   * `backups` or `history`.
+   *
+   * The iteration throws a `ReplicationError`: `history-missing` if changes are no longer stored;
+   * `unavailable` after `timeoutMs` in which the node cannot serve it; `version-mismatch`, `stopped`.
+   */
+  changes(options?: ChangesOptions): Changes<Change<A, EventOf<Q & QueriesOf<D>>>>;
   /**
    * Subscribes to changes of the leader. `leader` is an address, or `undefined` during elections.
    * If a leader is already known, the listener is first called with it, asynchronously.
@@ -165,6 +176,10 @@ export interface ReplicatedMetrics extends MemberMetrics, CallMetrics, BackupMet
   readonly idempotencyKeys: number;
   /** The clients of `connect` that this node serves. */
   readonly clients: number;
+  /** The size of the history on this node's disk. */
+  readonly historyBytes: number;
+  /** On the leader, the calls of this many milliseconds are not yet in `backups.to`. Otherwise 0. */
+  readonly backupLagMs: number;
 }
 
 export interface ReplicatedStatus {
@@ -180,6 +195,10 @@ export interface ReplicatedStatus {
   readonly learners: readonly string[];
   /** The version of the state; 0 until the cluster has one. */
   readonly version: number;
+  /** This node's `build` option. */
+  readonly build: string;
+  /** Undefined if the node stores no history. */
+  readonly history: HistoryStatus | undefined;
   /** The estimated memory of the state, its timers and its idempotency keys on this node. */
   readonly stateBytes: number;
   /** The size beyond which calls cannot grow the state: the lowest quota of all members. */

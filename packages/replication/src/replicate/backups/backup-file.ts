@@ -6,12 +6,13 @@ import { MEMBER_DEPENDENCY_RULES } from "../../member/member-options.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
 import type { TimerInfo } from "../definition/contexts.ts";
 import { UNUSED_DEFINITION_RULES } from "../definition/definition.ts";
+import { digest, placeOf, positionOf } from "../entries/position.ts";
 import type { VersionedState } from "../replica/migration.ts";
 import type { FrozenReplica } from "../replica/replica.ts";
 import { decodeImage, encodeImage } from "../replica/state-image.ts";
 import { listTimers } from "../timers/timer-control.ts";
 
-type StoredBackup = VersionedState & Pick<StateBackup, "createdAtMs" | "index">;
+export type StoredBackup = VersionedState & Pick<StateBackup, "createdAtMs" | "index">;
 /** A file has the store ID under the name `history`. */
 type Header = StoredBackup & { readonly history?: string };
 
@@ -24,6 +25,8 @@ export interface StateBackup<State = unknown> {
   readonly createdAtMs: number | undefined;
   /** The log index of the state in the cluster that wrote it. Undefined like `createdAtMs`. */
   readonly index: number | undefined;
+  /** `changes` yields the later changes after this. Undefined in a backup of release 0.3.0. */
+  readonly position: string | undefined;
   /** The pending timers, in the order in which they would run, and then the failed ones. */
   readonly timers: readonly TimerInfo[];
 }
@@ -43,19 +46,32 @@ export async function openBackup<D extends { readonly state: unknown }>(
   validate.argument("path", path, is.nonEmptyString);
   const rules = { ...UNUSED_DEFINITION_RULES, fileSystem: MEMBER_DEPENDENCY_RULES.fileSystem };
   const { fileSystem = systemFileSystem } = validate.options("openBackup", dependencies, rules);
-  const { state, version, createdAtMs, index, timers } = await readBackup(fileSystem, path);
+  const { state, version, createdAtMs, index, timers, mark, storeId } = await readBackup(
+    fileSystem,
+    path,
+  );
+  const position = mark && storeId && positionOf(placeOf(mark), digest(storeId));
   const sorted = timers.toSorted((a, b) => a.atMs - b.atMs);
-  return { state, version, createdAtMs, index, timers: listTimers(sorted) };
+  return { state, version, createdAtMs, index, position, timers: listTimers(sorted) };
 }
 
 /** Writes a backup to an empty file. */
 export function writeBackup(
   file: File,
-  { version, declared, shape, index, storeId, lastChange, ...contents }: FrozenReplica,
+  { version, declared, shape, index, mark, storeId, lastChange, ...contents }: FrozenReplica,
   createdAtMs: number,
   signal?: AbortSignal,
 ): Promise<void> {
-  const header = { version, declared, shape, createdAtMs, index, history: storeId, lastChange };
+  const header = {
+    version,
+    declared,
+    shape,
+    createdAtMs,
+    index,
+    mark,
+    history: storeId,
+    lastChange,
+  };
   const chunks = async function* (): AsyncIterable<Uint8Array> {
     for (const chunk of encodeImage("backup", { ...contents, header })) {
       signal?.throwIfAborted();
@@ -66,12 +82,15 @@ export function writeBackup(
 }
 
 /** @throws {ReplicationError} `corrupt`. */
-export function readBackup(fileSystem: FileSystem, path: string): Promise<StoredBackup> {
+export function readBackup(
+  fileSystem: Pick<FileSystem, "open">,
+  path: string,
+): Promise<StoredBackup> {
   return withVerified(fileSystem, path, async (body) => {
     const { header, ...contents } = await decodeImage("backup", body.read());
-    const { version, declared, shape, createdAtMs, index, lastChange } = header as Header;
+    const { version, declared, shape, createdAtMs, index, mark, lastChange } = header as Header;
     const storeId = (header as Header).history;
-    return { ...contents, version, declared, shape, createdAtMs, index, storeId, lastChange };
+    return { ...contents, version, declared, shape, createdAtMs, index, mark, storeId, lastChange };
   });
 }
 
@@ -81,7 +100,7 @@ export function verifyBackup(fileSystem: FileSystem, path: string): Promise<void
 }
 
 async function withVerified<Result>(
-  fileSystem: FileSystem,
+  fileSystem: Pick<FileSystem, "open">,
   path: string,
   use: (body: SnapshotFile) => Promise<Result>,
 ): Promise<Result> {

@@ -2,7 +2,6 @@
  * The names in a location: backups, `SEQUENCE-TIME-STORE-CHANGE-HISTORY.backup`, and the empty
  * files that relate two histories, `HISTORY-RELATION-OTHER.mark`.
  */
-import { createHash } from "node:crypto";
 
 /** The parts of a name. They let a new leader continue the schedule without reading a backup. */
 export interface BackupName {
@@ -32,10 +31,6 @@ export interface Mark {
 const NAME =
   /^(\d{8,15})-(\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d\.\d{3}Z)-([\da-f]{12})-([\da-f]{12})-([\da-f]{12})\.backup$/;
 const MARK = /^([\da-f]{12})-(follows|rivals|copies)-([\da-f]{12})\.mark$/;
-
-export function digest(id: string): string {
-  return createHash("sha256").update(id).digest("hex").slice(0, 12);
-}
 
 export function formatName({
   sequence,

@@ -3,12 +3,13 @@ import { emitFailure } from "@quorate/runtime/internal";
 import { UNFINISHED } from "@quorate/runtime/objects/internal";
 import { is, messageOf, required, type Rule } from "@quorate/runtime/options/internal";
 import type { ReplicatedLog } from "../../replicated-log.ts";
+import { digest } from "../entries/position.ts";
 import type { Peers } from "../readiness/peers.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import type { Reads } from "../readiness/reads.ts";
 import type { FrozenReplica, Replica } from "../replica/replica.ts";
 import { verifyBackup, writeBackup } from "./backup-file.ts";
-import { type BackupName, digest, formatName, parseNames } from "./backup-names.ts";
+import { type BackupName, formatName, parseNames } from "./backup-names.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { CHECK_MS, Claim } from "./claim.ts";
 import { readLocation } from "./location.ts";
@@ -18,7 +19,7 @@ export interface BackupOptions {
   /**
    * A directory, or `s3://BUCKET/PREFIX`. A bucket needs the package
    * `@aws-sdk/client-s3`, and is configured by the `AWS_` environment variables. Each cluster needs
-   * its own location. A new cluster restores the newest backup from there, if there is any.
+   * its own location. A new cluster restores the newest state from there, if there is any.
    */
   readonly to: string;
   /** Time between two backups, in milliseconds. An unchanged state is skipped. @default 3_600_000 */
@@ -69,6 +70,11 @@ const STALL_MS = 600_000;
  * schedule, so it continues through restarts and elections.
  */
 export class BackupSchedule {
+  /**
+   * Whether the files of a history may be deleted. Undefined unless this node is the leader, and has
+   * found its cluster's own backup in the location.
+   */
+  mayDelete: ((history: string) => boolean) | undefined;
   readonly #parts: Parts;
   readonly #to: string;
   readonly #intervalMs: number;
@@ -78,6 +84,8 @@ export class BackupSchedule {
   #problem: string | undefined;
   /** The start of the attempt in progress. */
   #startedMs: number | undefined;
+  /** Whether the last attempt found the initial state. A history needs a backup of the first change. */
+  #awaitsChange = false;
 
   constructor({ to, intervalMs = 3_600_000, keep = 24 }: BackupOptions, parts: Parts) {
     this.#parts = parts;
@@ -111,13 +119,17 @@ export class BackupSchedule {
     while (!signal.aborted && !readiness.isStopped) {
       if (!this.#isLeader) {
         dueMs = 0;
-        this.#problem = undefined;
+        this.#problem = this.mayDelete = undefined;
         this.#claim.reset();
-      } else if (readiness.isReady && clock.now() >= dueMs) {
+      } else if (readiness.isReady && (clock.now() >= dueMs || this.#hasFirstChange)) {
         dueMs = await readiness.track(this.#attempt());
       }
       await pause(clock, Math.min(POLL_MS, this.#intervalMs / 4), [signal]);
     }
+  }
+
+  get #hasFirstChange(): boolean {
+    return this.#awaitsChange && this.#parts.log.machine.lineage.lastChange !== undefined;
   }
 
   get #isLeader(): boolean {
@@ -129,6 +141,7 @@ export class BackupSchedule {
     const { clock, signal } = this.#parts;
     const startedMs = clock.now();
     this.#startedMs = startedMs;
+    this.#awaitsChange = false;
     try {
       const waitMs = await this.#backUpIfDue();
       this.#problem = undefined;
@@ -155,9 +168,11 @@ export class BackupSchedule {
     const contents = await reads.latest(() => log.machine.freeze());
     try {
       const { timeMs } = peers;
+      this.mayDelete = undefined;
       const lineage = this.#lineageOf(contents, backups.at(-1));
       if (!this.#isLeader) return 0;
       if (!lineage) {
+        this.#awaitsChange = true;
         this.#metrics.backupTimestampMs = timeMs;
         return this.#intervalMs;
       }
@@ -169,6 +184,7 @@ export class BackupSchedule {
         backup.storeId === storeId && mayDelete(backup.history);
       // A restore may have passed over the newest backup, which a second restore must not bring back.
       const own = backups.findLast((backup) => backup.history === history);
+      if (own) this.mayDelete = mayDelete;
       const waitMs = own && this.#waitAfter(own, change, timeMs);
       if (waitMs) {
         await this.#prune(names, isPrunable);
@@ -180,6 +196,7 @@ export class BackupSchedule {
       const sequence = (parseNames(names).at(-1)?.sequence ?? 0) + 1;
       const name = formatName({ sequence, createdAtMs: timeMs, storeId, change, history });
       await store.put(name, (path) => this.#write(path, { ...contents, ...lineage }, timeMs));
+      this.mayDelete = mayDelete;
       this.#metrics.backups++;
       this.#metrics.backupTimestampMs = timeMs;
       await this.#prune([...names, name], isPrunable);

@@ -17,6 +17,7 @@ import {
   type LoadSdk,
   parseLocation,
 } from "@quorate/runtime/s3/internal";
+import { randomId } from "../../core/random-id.ts";
 import { ReplicationError } from "../../replication-error.ts";
 import { StagedFile } from "./staged-file.ts";
 
@@ -47,15 +48,23 @@ export function openStore(location: string, parts: StoreParts): BackupStore {
   if (!parsed) return directoryStore(parts.fileSystem, location);
   try {
     const configure = (): BucketOptions => bucketIn(process.env, parsed.bucket, loadSdk);
-    return stagedStore(bucketObjects(configure, { ...parts, prefix: parsed.prefix }), parts);
+    return stagedStore(
+      bucketObjects(configure, { ...parts, prefix: parsed.prefix, isFlat: true }),
+      parts,
+    );
   } catch (error) {
     return reject(`cannot use the location of the backups: ${messageOf(error)}`);
   }
 }
 
+/** @throws {ReplicationError} `invalid-option`. */
+export function isBucket(location: string): boolean {
+  return parseLocation(location, reject) !== undefined;
+}
+
 /** Lets a node fail at its start, and not at its first backup. */
 export async function requireS3Client(locations: readonly (string | undefined)[]): Promise<void> {
-  if (locations.some((location) => location && parseLocation(location, reject))) await loadSdk();
+  if (locations.some((location) => location && isBucket(location))) await loadSdk();
 }
 
 const loadSdk: LoadSdk = async () => {
@@ -73,7 +82,7 @@ function reject(message: string): never {
 }
 
 /** Writes and verifies each backup in place, so that the node's directory needs no room for a copy. */
-function directoryStore(fileSystem: FileSystem, directory: string): BackupStore {
+export function directoryStore(fileSystem: FileSystem, directory: string): BackupStore {
   return {
     list: async () => (await ifExists(fileSystem.list(directory))) ?? [],
     async put(name, create) {
@@ -95,16 +104,17 @@ function directoryStore(fileSystem: FileSystem, directory: string): BackupStore 
 }
 
 /** Passes each backup through a file in the node's directory. */
-function stagedStore(objects: ObjectStore, { fileSystem, directory }: StoreParts): BackupStore {
+function stagedStore(
+  objects: ObjectStore,
+  { fileSystem, directory, random }: StoreParts,
+): BackupStore {
+  const staged = (purpose: "upload" | "download"): StagedFile =>
+    new StagedFile(fileSystem, directory, `${purpose}-${randomId(random)}`);
   return {
     list: async () => (await objects.list()).map(({ name }) => name),
-    put: (name, create) =>
-      new StagedFile(fileSystem, directory, "upload").send(create, (chunks) =>
-        objects.put(name, chunks),
-      ),
+    put: (name, create) => staged("upload").send(create, (chunks) => objects.put(name, chunks)),
     mark: (name) => objects.put(name, Readable.from([])),
-    get: (name, read) =>
-      new StagedFile(fileSystem, directory, "download").receive(name, objects.get(name), read),
+    get: (name, read) => staged("download").receive(name, objects.get(name), read),
     remove: (name) => objects.remove(name),
   };
 }

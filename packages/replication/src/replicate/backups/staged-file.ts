@@ -12,7 +12,7 @@ import {
 import { ReplicationError } from "../../replication-error.ts";
 import { corruptBackup } from "./backup-file.ts";
 
-const STAGED = /^\.?(upload|download|operator)\.staged(\.|$)/;
+const STAGED = /^\.?(upload|download|operator)(-\w+)?\.staged(\.|$)/;
 
 /**
  * A backup in the node's directory, on its way to or from another machine. It leaves as it is on
@@ -23,11 +23,11 @@ export class StagedFile {
   readonly #disk: FileSystem;
   readonly #path: string;
 
-  /** @param purpose Names the file, so that the next use removes one that a crash has left. */
+  /** @param purpose Names the file. No two that are in use may have the same. */
   constructor(
     fileSystem: FileSystem,
     directory: string,
-    purpose: "upload" | "download" | "operator",
+    purpose: "operator" | `${"upload" | "download"}-${string}`,
   ) {
     this.#fileSystem = fileSystem;
     this.#disk = belowEncryption(fileSystem);
@@ -74,7 +74,7 @@ export async function removeStagedFiles(fileSystem: FileSystem, directory: strin
     if (STAGED.test(name)) await fileSystem.remove(join(directory, name)).catch(() => {});
 }
 
-function belowEncryption(fileSystem: FileSystem): FileSystem {
+export function belowEncryption(fileSystem: FileSystem): FileSystem {
   const { underlying } = fileSystem;
   return underlying && encrypts(fileSystem) ? belowEncryption(underlying) : fileSystem;
 }

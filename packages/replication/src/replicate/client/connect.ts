@@ -23,7 +23,8 @@ import type { MemberTransport } from "../../member/member-transport.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
 import { UNUSED_DEFINITION_RULES } from "../definition/definition.ts";
 import type { ActionEvent } from "../history/action-history.ts";
-import { CLIENT_PREFIX } from "../protocol/client-protocol.ts";
+import { CLIENT_PREFIX, encode } from "../protocol/client-protocol.ts";
+import { type ChangeSource, followChanges } from "../protocol/follow-changes.ts";
 import { KEY_BINDERS } from "../protocol/idempotency-key.ts";
 import { CALL_METRICS } from "../protocol/pending-calls.ts";
 import { requireOutsideAction } from "../state/run-action.ts";
@@ -208,8 +209,19 @@ function createClient({
     if (stopped) throw stoppedError();
     return topics.subscribe(...given);
   });
+  const changeSource: ChangeSource = {
+    send: (after, signal) => link.send(encode({ kind: "feed", after }), Infinity, signal),
+    retries: () => link.retries(),
+    problem: (last) => (link.explain().length > 0 ? link.problem : last),
+    requireRunning() {
+      if (stopped) throw stoppedError();
+    },
+    timeoutMs,
+    clock,
+  };
   return {
     ...unbound,
+    changes: (options) => followChanges(changeSource, options) as never,
     onChange(listener: (event: never) => void, given?: ChangeOptions) {
       validate.argument("listener", listener, is.function);
       // A caller such as `map` passes an index as the second argument.

@@ -1,6 +1,8 @@
 import type { TlsOptions } from "@quorate/transport/tcp";
 import type { ActionCalls } from "../definition/definition.ts";
 import type { ActionEvent, StateChange } from "../history/action-history.ts";
+import type { Change } from "../history/change.ts";
+import type { Changes, ChangesOptions, EventOf } from "../protocol/follow-changes.ts";
 import type { CallMetrics } from "../protocol/pending-calls.ts";
 
 /** The part of a definition's type that a client uses. */
@@ -36,6 +38,14 @@ export interface ReplicatedClient<D extends ClientDefinition> extends AsyncDispo
     listener: (change: StateChange) => void,
     options?: ListenerOptions<keyof D["actions"]>,
   ): () => void;
+  /**
+   * Reads each change after a position, once and in order, and then waits for more. The nodes need
+   * `backups` or `history`.
+   *
+   * The iteration throws a `ReplicationError`: `history-missing` if changes are no longer stored;
+   * `unavailable` after `timeoutMs` without a node that can serve it; `stopped`.
+   */
+  changes(options?: ChangesOptions): Changes<Change<D["actions"], EventOf<D["queries"]>>>;
   /** Counts both actions and queries. */
   metrics(): CallMetrics;
   /** Describes each node that the client cannot reach or that cannot serve it. */

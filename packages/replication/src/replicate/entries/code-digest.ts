@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
 import type { Program } from "../definition/definition.ts";
-import type { RanBatch } from "./entry.ts";
+import type { RanBatch, Round } from "./entry.ts";
 
 const digests = new WeakMap<object, number>();
 
@@ -17,4 +17,15 @@ export function codeDigest({ actions }: Program, batches: readonly RanBatch[]): 
     }
   }
   return sum;
+}
+
+/** Whether a round has run on code that may emit fewer events than this program. */
+export function mayLackEvents(program: Program, { hasEvents, code, batches }: Round): boolean {
+  return !hasEvents || (code !== undefined && code !== codeDigest(program, batches));
+}
+
+/** Identifies the source text of all functions of a definition. */
+export function buildOf({ actions, queries, migrate, setUpTimers }: Program): string {
+  const text = [...actions, ...queries, migrate, setUpTimers].join("\n");
+  return crc32(text).toString(16).padStart(8, "0");
 }

@@ -7,6 +7,8 @@ export interface EmittedEvent {
   readonly value: unknown;
   /** Estimated size in memory. */
   readonly bytes: number;
+  /** In a round, the position of its call in the batch. Release 0.3.0 writes none. */
+  readonly call?: number;
 }
 
 /** An event of a call that was applied. */

@@ -120,6 +120,8 @@ export interface Round {
   readonly longRun?: LongRun | undefined;
   /** Whether it rejects the subject of the log's long run, whose count then starts again. */
   readonly hasRejected?: true | undefined;
+  /** Set if it returns a path of the state to an earlier place. Release 0.3.0 ignores it. */
+  readonly restored?: { readonly to: string; readonly path: readonly string[] };
 }
 
 /**
@@ -167,8 +169,12 @@ export interface InstallEffects {
   readonly history?: string | undefined;
   /** The value for `Progress.lastChange`, if the state is that of a backup. */
   readonly lastChange?: string | undefined;
-  /** Sets the time in the log back. */
+  /** Sets the time in the log. If that goes back, `epoch` increases. */
   readonly timeMs?: number;
+  /** Replaces the epoch of the marks. Release 0.3.0 ignores it. */
+  readonly epoch?: number;
+  /** The place that the state had. Absent for a backup of release 0.3.0. */
+  readonly restoredTo?: string | undefined;
   /** Replicas keep their state, and also their timers unless the transfer has parts. */
   readonly keepsState?: boolean;
 }

@@ -12,6 +12,7 @@ import {
   deliver,
   type StateChange,
 } from "../history/action-history.ts";
+import { actionsIn, type PastRounds } from "../history/past-rounds.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import type { Replica } from "../replica/replica.ts";
 import { deepCopy } from "../state/value-copier.ts";
@@ -20,12 +21,15 @@ interface Parts {
   readonly replica: Replica;
   readonly readiness: Readiness;
   readonly history: ActionHistory;
+  /** Undefined without a stored history. */
+  readonly feed: { readonly pastRounds: PastRounds } | undefined;
 }
 
 interface Subscription {
   readonly listener: (event: ActionEvent) => void;
   /** The index up to which the listener has had the events. Initially -1, which yields a gap. */
   index: number;
+  isCatchingUp?: boolean;
 }
 
 const RULES: OptionRules<{ readonly eachAction?: boolean }> = { eachAction: is.boolean };
@@ -71,18 +75,39 @@ export class ActionListeners {
   }
 
   /**
-   * A listener whose events are no longer in the history gets one gap instead. It has the current
+   * A listener whose events are neither in memory nor stored gets one gap instead. It has the current
    * index, so a local read in the listener sees the state at that index.
    */
   #deliverAll(): void {
     this.#isScheduled = false;
+    const { history, feed } = this.#parts;
     const { index } = this.#parts.replica;
     for (const subscription of Array.from(this.#subscriptions)) {
-      const events = this.#parts.history.after(subscription.index) ?? [{ kind: "gap", index }];
-      subscription.index = index;
-      for (const event of events) {
-        if (this.#subscriptions.has(subscription)) deliver(subscription.listener, deepCopy(event));
+      if (subscription.isCatchingUp) continue;
+      if (feed && subscription.index >= 0 && subscription.index < history.startIndex) {
+        void this.#catchUp(subscription, feed.pastRounds);
+        continue;
       }
+      const events = history.after(subscription.index) ?? [{ kind: "gap", index }];
+      subscription.index = index;
+      this.#deliver(subscription, events);
+    }
+  }
+
+  async #catchUp(subscription: Subscription, pastRounds: PastRounds): Promise<void> {
+    subscription.isCatchingUp = true;
+    const past = await pastRounds(subscription.index);
+    this.#parts.readiness.whenReadable(() => {
+      subscription.isCatchingUp = false;
+      subscription.index = past?.upTo ?? -1;
+      this.#deliver(subscription, actionsIn(past?.rounds ?? []));
+      this.#schedule();
+    });
+  }
+
+  #deliver(subscription: Subscription, events: readonly ActionEvent[]): void {
+    for (const event of events) {
+      if (this.#subscriptions.has(subscription)) deliver(subscription.listener, deepCopy(event));
     }
   }
 }
@@ -94,7 +119,7 @@ export class ChangeListeners {
   /** The changes that listeners have yet to receive. While set, `#emit` is scheduled. */
   #change: { index: number; readonly actions: Set<string> } | undefined;
 
-  constructor({ replica, readiness }: Parts) {
+  constructor({ replica, readiness }: Pick<Parts, "replica" | "readiness">) {
     this.#readiness = readiness;
     replica.observe({ changed: (index, actions) => this.#changed(index, actions) });
   }

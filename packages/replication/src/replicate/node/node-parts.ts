@@ -5,9 +5,11 @@
 import { type Clock, type FileSystem, type Random, systemRandom } from "@quorate/runtime";
 import { randomName } from "../../core/random-id.ts";
 import type { RunningMember } from "../../member/member.ts";
+import type { HistoryLimits } from "../archive/history-options.ts";
+import { RecentRecords } from "../archive/recent-records.ts";
+import { StoredHistory } from "../archive/stored-history.ts";
 import { type BackupOptions, BackupSchedule } from "../backups/backup-schedule.ts";
 import { type BackupStore, openStore } from "../backups/backup-store.ts";
-import { FirstRestore } from "../backups/first-restore.ts";
 import { BatchRouter } from "../calls/batch-router.ts";
 import { CallQueue } from "../calls/call-queue.ts";
 import { TimerFiring } from "../calls/fire-timers.ts";
@@ -29,6 +31,7 @@ import { ClientResults } from "../server/client-results.ts";
 import { type ClientLimits, ClientServer } from "../server/client-server.ts";
 import { TopicFeed } from "../topics/topic-feed.ts";
 import { TopicHub } from "../topics/topic-hub.ts";
+import { FirstRestore } from "../transfer/first-restore.ts";
 import { StateSender } from "../transfer/state-sender.ts";
 import { StateSync } from "../transfer/state-sync.ts";
 import { ActionListeners, ChangeListeners } from "./listeners.ts";
@@ -49,10 +52,15 @@ export interface Settings {
   readonly directory: string;
   readonly backups: BackupOptions | undefined;
   readonly restoreFrom: string | undefined;
+  /** Undefined if the node stores no history. */
+  readonly historyLimits: HistoryLimits | undefined;
+  readonly build: string;
   readonly clock: Clock;
   readonly isClockShared: boolean;
   readonly random: Random;
+  /** For backups. */
   readonly fileSystem: FileSystem;
+  readonly dataFileSystem: FileSystem;
 }
 
 /** The parts that exist before the member starts, and so see every entry that it replays. */
@@ -64,6 +72,8 @@ export interface EarlyParts {
   /** Undefined if the definition has no events. */
   readonly hub: TopicHub | undefined;
   readonly results: ClientResults;
+  /** Undefined without a stored history. */
+  readonly recent: RecentRecords | undefined;
   /** Undefined without `backups`. */
   readonly store: BackupStore | undefined;
   /** Undefined without `backups` and `restoreFrom`. */
@@ -78,6 +88,7 @@ export interface NodeParts extends EarlyParts {
   readonly readiness: Readiness;
   readonly quota: StateQuota;
   readonly reads: Reads;
+  readonly writer: EntryWriter;
   readonly runner: Runner;
   readonly slowCalls: SlowCalls;
   readonly router: BatchRouter;
@@ -91,6 +102,7 @@ export interface NodeParts extends EarlyParts {
   readonly topics: TopicFeed | undefined;
   readonly server: ClientServer | undefined;
   readonly backups: BackupSchedule | undefined;
+  readonly stored: StoredHistory | undefined;
 }
 
 /** Does no I/O. @throws {ReplicationError} `invalid-option`. */
@@ -99,7 +111,9 @@ export function createEarlyParts(settings: Settings): EarlyParts {
   const caller = randomName(random);
   const replica = new Replica(program, caller);
   const history: ActionHistory = new History();
-  const hub = program.hasEvents ? new TopicHub({ clock, index: () => replica.index }) : undefined;
+  const hub = program.hasEvents
+    ? new TopicHub({ program, clock, index: () => replica.index })
+    : undefined;
   const results = new ClientResults();
   replica.observe({
     wantsActions: () => clientLimits !== undefined,
@@ -116,13 +130,14 @@ export function createEarlyParts(settings: Settings): EarlyParts {
         results.set(batch.caller, batch.sequence, batch.results!);
     },
   });
+  const recent = settings.historyLimits && new RecentRecords(replica);
   const stopBackups = new AbortController();
   const storeParts = { ...settings, signal: stopBackups.signal };
   const source = restoreFrom ?? backups?.to;
   const firstRestore =
     source === undefined ? undefined : new FirstRestore(source, !restoreFrom, storeParts);
   const store = backups && openStore(backups.to, storeParts);
-  return { caller, replica, history, hub, results, store, firstRestore, stopBackups };
+  return { caller, replica, history, hub, results, recent, store, firstRestore, stopBackups };
 }
 
 export function createNodeParts(
@@ -131,13 +146,16 @@ export function createNodeParts(
   member: RunningMember<Replica>,
 ): NodeParts {
   const { program, maxCommandBytes, clientLimits: limits, clock, random } = settings;
-  const { hub, store, firstRestore, stopBackups } = early;
+  const { hub, recent, store, firstRestore, stopBackups } = early;
+  const keepsHistory = recent !== undefined;
   const base = { ...settings, ...early, log: member.log, transport: member.memberTransport };
   const backupProfile = (): BackupProfile => ({
     writes: store !== undefined,
     restores: firstRestore !== undefined,
     isDefault: firstRestore?.isDefault,
     newest: firstRestore?.newest,
+    reach: firstRestore?.reach,
+    keepsHistory: keepsHistory || undefined,
   });
   const quota: StateQuota = new StateQuota({
     ...base,
@@ -158,7 +176,7 @@ export function createNodeParts(
   const calls = new CallQueue({ ...shared, router, sizeLimit, version: program.version });
   const firing = new TimerFiring({ ...shared, calls });
   const keyExpiry = new KeyExpiry({ ...shared, calls });
-  const sender = new StateSender(shared);
+  const sender = new StateSender({ ...shared, keepsHistory });
   const sync = new StateSync({ ...shared, sender, writer });
 
   const onStopped = (): void => topics?.fail(readiness.unavailable("the node has stopped"));
@@ -167,6 +185,12 @@ export function createNodeParts(
   const catchUp = (timeoutMs: number): Promise<void> => reads.latest(() => {}, { timeoutMs });
   const { transport } = member;
   const { signal } = stopBackups;
+  const schedule =
+    store && new BackupSchedule(settings.backups!, { ...shared, reads, store, signal });
+  const stored =
+    recent && new StoredHistory(settings.historyLimits!, { ...shared, recent, schedule, catchUp });
+  const feed = stored?.feed;
+  if (hub) hub.pastRounds = feed?.pastRounds;
   return {
     ...early,
     member,
@@ -174,6 +198,7 @@ export function createNodeParts(
     readiness,
     quota,
     reads,
+    writer,
     runner,
     slowCalls,
     router,
@@ -182,10 +207,11 @@ export function createNodeParts(
     sender,
     sync,
     upkeep: new Upkeep({ ...shared, sync, runner, timers: firing, keyExpiry }),
-    actionListeners: new ActionListeners(shared),
+    actionListeners: new ActionListeners({ ...shared, feed }),
     changeListeners: new ChangeListeners(shared),
     topics,
-    server: limits && new ClientServer({ ...shared, transport, limits, router, catchUp }),
-    backups: store && new BackupSchedule(settings.backups!, { ...shared, reads, store, signal }),
+    server: limits && new ClientServer({ ...shared, transport, limits, router, feed, catchUp }),
+    backups: schedule,
+    stored,
   };
 }

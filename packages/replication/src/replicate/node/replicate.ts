@@ -13,6 +13,11 @@ import {
 import { startRunningMember } from "../../member/start-member.ts";
 import { validate } from "../../replication-error.ts";
 import type { Replicated } from "../api/replicated.ts";
+import {
+  HISTORY_OPTION_RULE,
+  historyLimits,
+  type HistoryOptions,
+} from "../archive/history-options.ts";
 import { BACKUP_OPTIONS_RULE, type BackupOptions } from "../backups/backup-schedule.ts";
 import { removeStagedFiles } from "../backups/staged-file.ts";
 import {
@@ -24,6 +29,7 @@ import {
   type StateOf,
   toProgram,
 } from "../definition/definition.ts";
+import { buildOf } from "../entries/code-digest.ts";
 import { isDebuggable, type RunWithin } from "../rounds/watchdog.ts";
 import { CLIENT_LIMITS_RULE, type ClientLimits } from "../server/client-server.ts";
 import { PART_BYTES } from "../transfer/state-sender.ts";
@@ -73,14 +79,28 @@ export interface ReplicateOptions<
    */
   readonly snapshotAfterIdleMs?: number | undefined;
   /**
-   * Makes the leader write verified backups at an interval. Set it on all nodes.
+   * Makes the leader write verified backups at an interval, and the history as it grows. Set it on
+   * all nodes.
    *
    * @default none
    */
   readonly backups?: BackupOptions | undefined;
   /**
+   * Whether the nodes store every change, for `changes` and for going back, or its limits. The
+   * history retains deleted data. Set it on all nodes.
+   *
+   * @default true with `backups`, and otherwise false
+   */
+  readonly history?: boolean | HistoryOptions | undefined;
+  /**
+   * Names this node's code in `status`, such as its commit.
+   *
+   * @default a checksum of the source text of the definition's functions
+   */
+  readonly build?: string | undefined;
+  /**
    * A location of `backups`, or one file that ends in `.backup`. A new cluster serves nothing until
-   * it has installed the newest backup from there. It has no effect on a cluster that has a state.
+   * it has installed the newest state from there. It has no effect on a cluster that has a state.
    * Unlike the default, it also makes the cluster wait if the location is empty.
    *
    * @default `backups.to`
@@ -98,6 +118,8 @@ const RULES: OptionRules<ReplicateOptions<object, Actions<object>> & EventsOptio
   readLocalBeforeReady: is.boolean,
   snapshotAfterIdleMs: is.either(is.number({ min: 0 }), is.oneOf(Infinity)),
   backups: BACKUP_OPTIONS_RULE,
+  history: HISTORY_OPTION_RULE,
+  build: is.nonEmptyString,
   restoreFrom: is.nonEmptyString,
 };
 const MIN_COMMAND_BYTES = 2 * PART_BYTES;
@@ -138,6 +160,8 @@ export async function replicateWith<
     readLocalBeforeReady = false,
     snapshotAfterIdleMs,
     backups,
+    history = backups !== undefined,
+    build,
     restoreFrom,
     ...memberOptions
   } = nodeOptions;
@@ -174,10 +198,13 @@ export async function replicateWith<
     directory: memberOptions.directory,
     backups,
     restoreFrom,
+    historyLimits: historyLimits(history),
+    build: build ?? buildOf(program),
     clock,
     random,
     isClockShared: testing?.backupFileSystem !== undefined,
     fileSystem: testing?.backupFileSystem ?? fileSystem,
+    dataFileSystem: fileSystem,
   };
   return outsideTraces(() =>
     ReplicatedNode.start<StateOf<State>, A, Q & QueriesOf<State>>(settings, async (machine) => {

@@ -20,6 +20,7 @@ import { requireS3Client } from "../backups/backup-store.ts";
 import type { ActionCalls } from "../definition/definition.ts";
 import { type ActionEvent, defer, type StateChange } from "../history/action-history.ts";
 import { serveOperators } from "../operator/serve-operators.ts";
+import { type Changes, type ChangesOptions, followChanges } from "../protocol/follow-changes.ts";
 import { KEY_BINDERS } from "../protocol/idempotency-key.ts";
 import { copyCall } from "../protocol/pending-calls.ts";
 import type { Readiness } from "../readiness/readiness.ts";
@@ -31,6 +32,7 @@ import { createTimerControl, type TimerControl } from "../timers/timer-control.t
 import type { ScheduledCall } from "../timers/timers.ts";
 import { SUBSCRIBERS } from "../topics/subscribe.ts";
 import { wantsEachAction } from "./listeners.ts";
+import { localChanges } from "./local-changes.ts";
 import { createEarlyParts, createNodeParts, type NodeParts, type Settings } from "./node-parts.ts";
 
 type StartMember = (machine: Replica) => Promise<RunningMember<Replica>>;
@@ -107,7 +109,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
 
   /** Starts the work that no call of the application drives. */
   #run(): void {
-    const { member, upkeep, backups } = this.#parts;
+    const { member, upkeep, backups, stored } = this.#parts;
     serveOperators({ ...this.#settings, ...this.#parts, node: this });
     member.onError((error) => this.#failed(error));
     upkeep.run().catch((cause: unknown) => {
@@ -115,6 +117,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
       this.#failed(new ReplicationError(code, String(cause), { cause }));
     });
     void backups?.run();
+    stored?.start();
   }
 
   get address(): string {
@@ -163,6 +166,17 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
       : this.#parts.changeListeners.subscribe(listener as (change: StateChange) => void);
   }
 
+  changes(options?: ChangesOptions): Changes<never> {
+    const { member, stored, readiness } = this.#parts;
+    const source = localChanges({
+      ...this.#settings,
+      log: member.log,
+      feed: stored?.feed,
+      readiness,
+    });
+    return followChanges(source, options) as Changes<never>;
+  }
+
   onLeader(listener: (leader: string | undefined) => void): () => void {
     validate.argument("listener", listener, is.function);
     const { log } = this.#parts.member;
@@ -201,6 +215,8 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
       leader,
       ...member.members(),
       version,
+      build: this.#settings.build,
+      history: this.#parts.stored?.status(),
       stateBytes: this.#parts.quota.usedBytes,
       quotaBytes: this.#parts.quota.lowest.bytes,
       followers: followers && Object.fromEntries(lags),
@@ -217,6 +233,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
     const { member, calls, runner, peers, server, backups } = this.#parts;
     const { isAlive, isCaughtUp } = this.health();
     const ofMember = member.metrics();
+    const { isReady, history } = this.status();
     const metrics = {
       ...ofMember,
       ...calls.metrics(),
@@ -224,7 +241,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
       ...(backups?.metrics() ?? { backups: 0, failedBackups: 0, backupTimestampMs: 0 }),
       isAlive: Number(isAlive),
       isCaughtUp: Number(isCaughtUp),
-      isReady: Number(this.status().isReady),
+      isReady: Number(isReady),
       problems: this.explain().length,
       stateVersion: this.#replica.version,
       stateBytes: this.#parts.quota.usedBytes,
@@ -236,6 +253,8 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
       failedTimers: this.#replica.timers.failed.size,
       idempotencyKeys: this.#replica.keys.size,
       clients: server?.clients ?? 0,
+      historyBytes: history?.bytes ?? 0,
+      backupLagMs: history?.backupLagMs ?? 0,
     };
     return describeMetrics(metrics, (writer) => {
       writer.include(ofMember);
@@ -253,6 +272,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
       ...this.#parts.slowCalls.explain(),
       ...this.#replica.timers.explain(),
       ...(this.#parts.backups?.explain() ?? []),
+      ...(this.#parts.stored?.explain() ?? []),
     ];
   }
 
@@ -326,7 +346,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
   }
 
   async #stop(): Promise<void> {
-    const { member, calls, peers, router, upkeep, server, topics, hub } = this.#parts;
+    const { member, calls, peers, router, upkeep, server, topics, hub, stored } = this.#parts;
     this.#readiness.beginStop();
     this.#parts.stopBackups.abort();
     hub?.wakeAll();
@@ -337,7 +357,9 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
     );
     topics?.stop();
     hub?.close();
+    if (stored) await stored.finishUploads();
     await upkeep.snapshot();
+    if (stored) await stored.stop();
     server?.stop();
     router.stop();
     peers.stop();

@@ -42,6 +42,7 @@ export async function reportCluster(
           role,
           state: "down",
           version: null,
+          build: null,
           lag: storedLag,
           problems: [report],
         };
@@ -53,6 +54,7 @@ export async function reportCluster(
         role,
         state,
         version: report.codeVersion,
+        build: report.build ?? null,
         lag,
         problems: report.problems,
       };
@@ -67,6 +69,9 @@ export async function reportCluster(
     stateVersion: view.version,
     stateBytes: view.stateBytes ?? null,
     quotaBytes: view.quotaBytes ?? null,
+    history: view.history
+      ? { sinceMs: view.history.sinceMs ?? null, backupLagMs: view.history.backupLagMs ?? null }
+      : null,
     members,
   };
 }

@@ -1,5 +1,4 @@
 /** Converts a part of the state to JSON of limited size, without copying the rest. */
-import { describeValue } from "@quorate/runtime/options/internal";
 import { isObject, kindOf, setProperty } from "../state/value-kind.ts";
 
 export type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
@@ -109,38 +108,4 @@ function entriesOf(source: object): { size: number; entries: Iterable<[unknown, 
   const collection = source as unknown[] | Map<unknown, unknown> | Set<unknown>;
   const size = Array.isArray(collection) ? collection.length : collection.size;
   return { size, entries: collection.entries() };
-}
-
-/**
- * Follows the keys of objects, Maps and Sets, and the indices of arrays. A key of a Map or a Set is
- * tried as a string, and then as the number, bigint or boolean that it spells.
- */
-export function valueAt(
-  state: object,
-  path: readonly string[],
-): { value: unknown } | { missing: string } {
-  let value: unknown = state;
-  for (const [at, key] of path.entries()) {
-    const child = isObject(value) ? childOf(value, key) : undefined;
-    if (!child) {
-      const parent = at === 0 ? "the state" : describeValue(path.slice(0, at).join("."));
-      return { missing: `${parent} has no key ${describeValue(key)}` };
-    }
-    value = child.value;
-  }
-  return { value };
-}
-
-function childOf(parent: object, key: string): { value: unknown } | undefined {
-  const kind = kindOf(parent);
-  if (kind === "object" || kind === "array")
-    return Object.hasOwn(parent, key) ? { value: Reflect.get(parent, key) } : undefined;
-  if (kind !== "map" && kind !== "set") return undefined;
-  const keys: unknown[] = [key];
-  if (String(Number(key)) === key) keys.push(Number(key));
-  if (/^-?\d+n?$/.test(key)) keys.push(BigInt(key.replace("n", "")));
-  if (key === "true" || key === "false") keys.push(key === "true");
-  const map = parent as Map<unknown, unknown>;
-  const found = keys.find((each) => map.has(each));
-  return found === undefined ? undefined : { value: kind === "map" ? map.get(found) : found };
 }

@@ -8,6 +8,8 @@ import { ChunkSource } from "../../chunk-source.ts";
 import { isAddress } from "../../identity/member-address.ts";
 import { validate } from "../../replication-error.ts";
 import type { ReplicatedStatus } from "../api/replicated.ts";
+import { POSITION_RULE } from "../entries/position.ts";
+import type { ChangeNotice } from "../history/change.ts";
 import type { Preview } from "./preview.ts";
 
 export const OPERATOR_PROTOCOL = "quorate.replicate/operator";
@@ -24,6 +26,19 @@ export interface Operations {
   report: [Nothing, NodeReport];
   status: [Nothing, ClusterReport];
   get: [{ path: readonly string[]; limit: number }, StateReport];
+  getAt: [{ path: readonly string[]; limit: number; moment: Moment }, PastStateReport];
+  history: [
+    {
+      since: Moment;
+      untilMs?: number | undefined;
+      path: readonly string[];
+      action?: string | undefined;
+      limit: number;
+    },
+    HistoryReport,
+  ];
+  /** The results are positions: that of the restored state, and that of the replaced one. */
+  restoreAt: [{ moment: Moment; path: readonly string[] }, { restored: string; replaced: string }];
   remove: [{ address: string; force: boolean }, Nothing];
   promote: [{ address: string }, Nothing];
   transfer: [{ address?: string | undefined }, { leader: string | undefined }];
@@ -62,6 +77,8 @@ export interface ClusterReport {
   /** Null if the leader runs release 0.3.0. */
   readonly stateBytes: number | null;
   readonly quotaBytes: number | null;
+  /** Null if the leader stores no history. The fields are those of `HistoryStatus`. */
+  readonly history: { readonly sinceMs: number | null; readonly backupLagMs: number | null } | null;
   readonly members: readonly MemberReport[];
 }
 
@@ -72,6 +89,8 @@ export interface MemberReport {
   readonly state: "ready" | "upgrading" | "not ready" | "down";
   /** The `version` option of the member's code. */
   readonly version: number | null;
+  /** Its `build` option. Null also on release 0.3.0. */
+  readonly build: string | null;
   /** Committed entries that the member has not applied or, if it is down, not stored. */
   readonly lag: number | null;
   readonly problems: readonly string[];
@@ -80,6 +99,48 @@ export interface MemberReport {
 export interface StateReport extends Preview {
   readonly index: number | undefined;
   readonly version: number;
+}
+
+/** A time or a position. */
+export interface Moment {
+  readonly timeMs?: number | undefined;
+  readonly position?: string | undefined;
+  /** Whether the changes at that moment are left out. */
+  readonly isBefore?: boolean | undefined;
+}
+
+export interface PastStateReport extends StateReport {
+  readonly position: string;
+  readonly atMs: number;
+}
+
+export interface HistoryReport {
+  readonly changes: readonly HistoryRow[];
+  /** The time at which the stored history starts, if earlier changes were requested. */
+  readonly startMs: number | null;
+  readonly isComplete: boolean;
+}
+
+export type HistoryRow =
+  | ChangeNotice
+  | {
+      readonly kind: "action";
+      readonly position: string;
+      readonly atMs: number;
+      readonly action: string;
+      readonly args: Preview["value"];
+      readonly timer: string | null;
+      readonly writes: readonly WriteRow[];
+      readonly moreWrites: number;
+    };
+
+/** Same as `DescribedWrite`, as JSON. */
+export interface WriteRow {
+  readonly path: readonly string[];
+  readonly kind: "set" | "delete" | "splice";
+  readonly at?: Preview["value"];
+  readonly before?: Preview["value"];
+  readonly value?: Preview["value"];
 }
 
 export interface TimerReport {
@@ -96,10 +157,27 @@ export interface TimerReport {
 
 const ADDRESS = { expected: "an address such as 127.0.0.1:7001", accepts: isAddress };
 const LIMIT = required(is.integer({ min: 1, max: MAX_LIMIT }));
+const PATH = required(is.arrayOf(is.string));
+const MOMENT = required(
+  is.options<Moment>({
+    timeMs: is.integer({ min: 0 }),
+    position: POSITION_RULE,
+    isBefore: is.boolean,
+  }),
+);
 const RULES: { [Name in OperationName]: OptionRules<ArgumentsOf<Name>> } = {
   report: {},
   status: {},
-  get: { path: required(is.arrayOf(is.string)), limit: LIMIT },
+  get: { path: PATH, limit: LIMIT },
+  getAt: { path: PATH, limit: LIMIT, moment: MOMENT },
+  history: {
+    since: MOMENT,
+    untilMs: is.integer({ min: 0 }),
+    path: PATH,
+    action: is.string,
+    limit: LIMIT,
+  },
+  restoreAt: { moment: MOMENT, path: PATH },
   remove: { address: required(ADDRESS), force: required(is.boolean) },
   promote: { address: required(ADDRESS) },
   transfer: { address: ADDRESS },

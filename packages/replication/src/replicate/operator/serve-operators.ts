@@ -5,17 +5,24 @@ import type { TransportStream } from "@quorate/transport";
 import { ChunkSource } from "../../chunk-source.ts";
 import type { RunningMember } from "../../member/member.ts";
 import { describeMissingRole } from "../../member/roles.ts";
+import { ReplicationError } from "../../replication-error.ts";
 import type { Replicated } from "../api/replicated.ts";
+import type { HistoryReader } from "../archive/history-reader.ts";
+import { replayTo } from "../archive/replay.ts";
+import type { StoredHistory } from "../archive/stored-history.ts";
 import { verifyBackup } from "../backups/backup-file.ts";
 import { StagedFile } from "../backups/staged-file.ts";
-import type { Program } from "../definition/definition.ts";
-import type { Readiness } from "../readiness/readiness.ts";
+import { positionOf } from "../entries/position.ts";
+import { NO_HISTORY } from "../protocol/client-protocol.ts";
 import type { Reads } from "../readiness/reads.ts";
 import type { Replica } from "../replica/replica.ts";
+import { valueAt } from "../state/value-at.ts";
 import { listTimers, selectTimers } from "../timers/timer-control.ts";
+import { goBack, type GoBackParts } from "../transfer/go-back.ts";
 import type { StateSync } from "../transfer/state-sync.ts";
 import { reportCluster } from "./cluster-report.ts";
-import { preview, valueAt } from "./preview.ts";
+import { reportHistory, reportStateAt, targetOf } from "./past-states.ts";
+import { preview } from "./preview.ts";
 import {
   type ArgumentsOf,
   callOperation,
@@ -30,7 +37,7 @@ import {
   writeHeader,
 } from "./protocol.ts";
 
-interface Parts {
+interface Parts extends GoBackParts {
   readonly node: Pick<
     Replicated<unknown, unknown>,
     | "status"
@@ -43,14 +50,11 @@ interface Parts {
     | "restore"
   >;
   readonly member: RunningMember<Replica>;
-  readonly program: Program;
-  readonly readiness: Readiness;
+  readonly stored: StoredHistory | undefined;
   readonly reads: Reads;
   readonly sync: StateSync;
   readonly directory: string;
-  readonly timeoutMs: number;
   readonly fileSystem: FileSystem;
-  readonly clock: Clock;
 }
 
 /** The stream of one request. */
@@ -129,6 +133,22 @@ function createHandlers(parts: Parts): Handlers {
       isTransferring = false;
     }
   };
+  let isReplaying = false;
+  /** A replay needs the memory of another state, so there is one at a time. */
+  const withHistory = async <Result>(
+    use: (reader: HistoryReader) => Promise<Result>,
+  ): Promise<Result> => {
+    if (!parts.stored) throw new ReplicationError("invalid-option", NO_HISTORY);
+    await read(() => {});
+    if (isReplaying)
+      throw new OperatorError("overloaded", `${member.address} is already reading its history`);
+    isReplaying = true;
+    try {
+      return await use(await parts.stored.open());
+    } finally {
+      isReplaying = false;
+    }
+  };
   return {
     report: async () => reportNode(parts),
     status: () =>
@@ -138,6 +158,17 @@ function createHandlers(parts: Parts): Handlers {
         const found = valueAt(replica.state, path);
         if ("missing" in found) throw new OperatorError("not-found", found.missing);
         return { index: replica.index, version: replica.version, ...preview(found.value, limit) };
+      }),
+    getAt: (args) => withHistory((reader) => reportStateAt(reader, args, clock)),
+    history: (args) => withHistory((reader) => reportHistory(reader, args, clock)),
+    restoreAt: ({ moment, path }) =>
+      withHistory(async (reader) => {
+        const { result, place } = await replayTo(reader, targetOf(reader, moment), clock);
+        const replaced = await readiness.accept(() => goBack(parts, result, place, path));
+        return {
+          restored: positionOf(place, reader.store),
+          replaced: positionOf(replaced, reader.store),
+        };
       }),
     async remove({ address, force }) {
       await readiness.accept(() => member.removeWithoutStopping(address, { force }));

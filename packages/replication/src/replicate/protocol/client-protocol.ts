@@ -4,6 +4,7 @@ import type { TopicEvent } from "../entries/emitted-events.ts";
 import type { Call } from "../entries/entry.ts";
 import type { SentResults } from "../entries/sent-results.ts";
 import type { ActionEvent } from "../history/action-history.ts";
+import type { Change } from "../history/change.ts";
 import { encodeValue } from "../state/state-codec.ts";
 
 export const CLIENT_PROTOCOL = "quorate.replicate/client";
@@ -22,6 +23,8 @@ export const LARGEST_REQUEST_BYTES: number = 8 * 1024 * 1024;
  * each. It does not understand `many-calls`.
  */
 export const MAX_FEW_CALLS = 125;
+
+export const NO_HISTORY = "the node keeps no history; give all nodes the option backups or history";
 
 /** A place in the actions of one cluster. */
 export interface Cursor {
@@ -62,6 +65,13 @@ export interface ChangesRequest {
   readonly isImmediate?: true;
 }
 
+/** Waits for the stored changes after a position. Release 0.3.0 does not understand it. */
+export interface FeedRequest {
+  readonly kind: "feed";
+  /** Same as in `ChangesOptions`. */
+  readonly after: string | undefined;
+}
+
 /** Long-polls for events. A feed combines all topic subscriptions of one client or node. */
 export interface EventsRequest {
   readonly kind: "events";
@@ -84,7 +94,7 @@ export interface WakeRequest {
   readonly kind: "wake";
 }
 
-export type Request = CallsRequest | QueryRequest | ChangesRequest;
+export type Request = CallsRequest | QueryRequest | ChangesRequest | FeedRequest;
 
 export interface EventsPage {
   readonly kind: "events";
@@ -117,6 +127,8 @@ export type Reply =
     }
   | EventsReply
   | { readonly kind: "changes"; readonly events: readonly ActionEvent[]; readonly upTo: Cursor }
+  /** `upTo` is the position for the next request. */
+  | { readonly kind: "feed"; readonly changes: Change[]; readonly upTo: string }
   /** Another attempt, on any node, may succeed. */
   | {
       readonly kind: "retry";

@@ -26,6 +26,10 @@ export interface BackupProfile {
   readonly isDefault?: boolean | undefined;
   /** Same as in `FirstRestore`. */
   readonly newest?: string | null | undefined;
+  /** Same as in `FirstRestore`. */
+  readonly reach?: string | undefined;
+  /** Whether it stores a history, which the other members can read. */
+  readonly keepsHistory?: true | undefined;
 }
 
 /** A node's code and wall clock. */

@@ -20,6 +20,8 @@ export interface Lineage {
 
 export interface VersionedState extends Lineage {
   readonly state: object;
+  /** The mark that it had in its cluster. Release 0.3.0 recorded none. */
+  readonly mark?: string | undefined;
   readonly version: number;
   readonly timers: readonly ScheduledCall[];
   readonly keys?: readonly StoredKey[] | undefined;
@@ -65,10 +67,11 @@ export async function migrate(
     const kept = declared.filter((name) =>
       [program.state, result].some((one) => Object.hasOwn(one, name)),
     );
-    const { storeId, keys } = old;
+    const { storeId, mark, keys } = old;
     const shape = old.shape && migratedShape(program, result, old.shape);
     return {
       storeId,
+      mark,
       keys,
       state: result,
       version: program.version,

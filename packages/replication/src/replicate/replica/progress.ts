@@ -14,6 +14,8 @@ export interface Progress {
   /** The shapes of those options, merged. Release 0.3.0 recorded none. */
   shape?: Shape | undefined;
   timeMs: number;
+  /** The first part of a mark. */
+  epoch?: number;
   /** The last applied sequence number of each caller, least recently active first. */
   readonly sequences: Map<string, number>;
   hold?: (Pick<Hold, "by" | "forMs"> & { readonly index: number }) | undefined;

@@ -15,7 +15,7 @@ import {
 } from "../call-log/call-log.ts";
 import type { Program } from "../definition/definition.ts";
 import { coversShape, mergeShapes, type Shape } from "../definition/shape.ts";
-import { codeDigest } from "../entries/code-digest.ts";
+import { mayLackEvents } from "../entries/code-digest.ts";
 import type { TopicEvent } from "../entries/emitted-events.ts";
 import {
   type Batch,
@@ -23,6 +23,7 @@ import {
   decodeEntry,
   type Entry,
   type Hold,
+  type Install,
   isOfCallLog,
   OUTCOME,
   type Piece,
@@ -30,6 +31,7 @@ import {
   type Round,
   type TransferEntry,
 } from "../entries/entry.ts";
+import { formatMark } from "../entries/position.ts";
 import { AppliedRound, type TimerArguments } from "../history/action-history.ts";
 import { StoredKeys } from "../keys/stored-keys.ts";
 import { OverflowError } from "../state/engine-limits.ts";
@@ -49,9 +51,15 @@ import { type Received, type Transfer, TransferReceiver } from "./transfer-recei
 export interface FrozenReplica extends VersionedState {
   /** The log index of the last entry. */
   readonly index: number;
+  readonly mark: string;
   readonly frozen: FrozenState;
   readonly release: () => void;
 }
+
+/** What an entry has done to the state. The log reuses the bytes of `entry` afterwards. */
+export type Effect =
+  | { readonly entry: Uint8Array; readonly fired?: readonly TimerArguments[] | undefined }
+  | { readonly install: Install; readonly previousVersion: number; readonly wasConverted: boolean };
 
 /** Receives a replica's events. Its methods are called during `apply` and must not throw. */
 export interface ReplicaObserver {
@@ -71,13 +79,20 @@ export interface ReplicaObserver {
   missedEvents?(): void;
   /** Called with the actions that changed the state, or with none if no action did. */
   changed?(index: number, actions: readonly string[]): void;
-  /** Called when a transfer has replaced the state, or without an ID when a snapshot has. */
+  /** Called when a transfer or a restore has replaced the state, or without an ID when a snapshot has. */
   replaced?(transferId?: string): void;
+  /** Called after each entry. */
+  recorded?(effect: Effect | undefined): void;
+  postponesSnapshot?(): boolean;
+  /** A snapshot, after which the log drops entries, ends only after this. It must not reject. */
+  snapshotting?(): Promise<void>;
   /** Called after each run of entries, and after a restore. */
   advanced?(): void;
 }
 
 const NO_RESULT = new Uint8Array(0);
+/** Passed to `replaced` for a round that restores a path. No transfer has this ID. */
+const PATH_RESTORE = "path";
 
 export class Replica implements StateMachine {
   readonly concurrentSnapshots = true;
@@ -98,6 +113,8 @@ export class Replica implements StateMachine {
   #verification: Verification | undefined = { calls: [], divergence: undefined };
   #newProperties: object | undefined;
   #mustDeclare = false;
+  /** That of the entry that is being applied. */
+  #effect: Effect | undefined;
 
   /** @param caller The ID in this node's own batches. */
   constructor(program: Program, caller: string) {
@@ -120,6 +137,14 @@ export class Replica implements StateMachine {
 
   get index(): number {
     return this.#progress.index;
+  }
+
+  get epoch(): number {
+    return this.#progress.epoch ?? 0;
+  }
+
+  get mark(): string {
+    return formatMark(this.#progress);
   }
 
   get revision(): number {
@@ -173,6 +198,7 @@ export class Replica implements StateMachine {
    */
   get postponesSnapshot(): boolean {
     const isUnverified = !!this.#verification?.calls.length || this.doubt !== undefined;
+    if (this.#observers.some((observer) => observer.postponesSnapshot?.())) return true;
     return isUnverified || (this.#receiver.transfer?.frames.length ?? 0) > 1;
   }
 
@@ -218,13 +244,14 @@ export class Replica implements StateMachine {
   }
 
   freeze(): FrozenReplica {
-    const { version, declared, shape, index, lineage } = this;
+    const { version, declared, shape, index, mark, lineage } = this;
     return {
       ...this.freezeState(),
       version,
       declared,
       shape,
       index,
+      mark,
       ...lineage,
       timers: this.#timers.all(),
       keys: this.#keys.all(),
@@ -236,13 +263,15 @@ export class Replica implements StateMachine {
       this.#progress.index = index;
       const entry = decodeEntry(command);
       try {
-        if (!isOfCallLog(command)) this.#applyEntry(entry);
+        if (!isOfCallLog(command)) this.#applyEntry(entry, command);
         else if (this.#verification) this.#replay(entry, this.#verification);
       } catch (error) {
         if (!(error instanceof OverflowError)) throw error;
         // No replica has ever applied this call or the rest of its round, or acknowledged them.
         this.#replaced();
       }
+      for (const observer of this.#observers) observer.recorded?.(this.#effect);
+      this.#effect = undefined;
     }
     for (const observer of this.#observers) observer.advanced?.();
     return entries.map(() => NO_RESULT);
@@ -262,6 +291,8 @@ export class Replica implements StateMachine {
         yield chunk;
       }
       this.snapshotBytes = bytes;
+      for (const observer of this.#observers)
+        if (observer.snapshotting) await observer.snapshotting();
     } finally {
       release();
     }
@@ -286,11 +317,11 @@ export class Replica implements StateMachine {
     for (const observer of this.#observers) observer.advanced?.();
   }
 
-  #applyEntry(entry: Entry): void {
-    if (entry.kind === "round") this.#applyRound(entry);
+  #applyEntry(entry: Entry, encoded: Uint8Array): void {
+    if (entry.kind === "round") this.#applyRound(entry, encoded);
     else if (entry.kind === "hold") this.#applyHold(entry);
     else if (entry.kind === "piece") this.#applyPiece(entry);
-    else if (entry.kind === "declare") this.#declare(entry);
+    else if (entry.kind === "declare") this.#declare(entry, encoded);
     else this.#applyTransfer(entry as TransferEntry, true);
   }
 
@@ -333,10 +364,12 @@ export class Replica implements StateMachine {
     if (received?.id !== id || received.bytes.length !== piece) return;
     if (received.bytes.push(bytes) < pieces) return;
     progress.pieces = undefined;
-    this.#applyEntry(decodeEntry(Buffer.concat(received.bytes)));
+    const whole = Buffer.concat(received.bytes);
+    this.#applyEntry(decodeEntry(whole), whole);
   }
 
-  #applyRound({ base, hasEvents, code, batches, longRun, hasRejected }: Round): void {
+  #applyRound(round: Round, encoded: Uint8Array): void {
+    const { base, batches, longRun, hasRejected } = round;
     recordLongRun(this.#progress, longRun);
     if (base !== this.revision || this.transfer) return;
     this.#revise();
@@ -345,14 +378,21 @@ export class Replica implements StateMachine {
     const { index } = this;
     const wantsActions = observers.some((observer) => observer.wantsActions?.());
     const ran = wantsActions ? new AppliedRound(index) : undefined;
+    const allFired: TimerArguments[] = [];
     for (const batch of batches) {
       for (const observer of observers) observer.applying?.(batch);
       const errors = new Map<number, unknown>();
       const needsErrors = batch.caller === this.#caller && batch.run === undefined;
       const fired = this.#applyBatch(batch, needsErrors ? this.#retry(batch, errors) : undefined);
       ran?.add(batch, fired);
+      allFired.push(fired);
       for (const observer of observers) observer.applied?.(batch, errors);
     }
+    this.#effect = {
+      entry: encoded,
+      fired: allFired.some(({ size }) => size) ? allFired : undefined,
+    };
+    if (round.restored) return this.#replaced(PATH_RESTORE);
     if (this.version !== this.#program.version) return;
     // Listeners and subscribers count by log index, so they get all batches of a round at once.
     const events: TopicEvent[] = [];
@@ -361,13 +401,12 @@ export class Replica implements StateMachine {
       for (const event of batch.events) events.push({ index, ...event });
       changedBy.push(...batch.changedBy);
     }
-    const mayLackEvents =
-      !hasEvents || (code !== undefined && code !== codeDigest(this.#program, batches));
+    const isIncomplete = mayLackEvents(this.#program, round);
     for (const observer of observers) {
       if (ran && !ran.isEmpty) observer.ran?.(ran);
       if (events.length > 0) observer.emitted?.(events);
       if (changedBy.length === 0) continue;
-      if (mayLackEvents) observer.missedEvents?.();
+      if (isIncomplete) observer.missedEvents?.();
       observer.changed?.(index, changedBy);
     }
   }
@@ -409,8 +448,9 @@ export class Replica implements StateMachine {
     for (const frozen of this.#frozen) frozen.preserve(object);
   };
 
-  #declare({ version, properties, shape }: Declaration): void {
+  #declare({ version, properties, shape }: Declaration, encoded: Uint8Array): void {
     if (version !== this.version || this.transfer) return;
+    this.#effect = { entry: encoded };
     if (shape) this.#progress.shape = mergeShapes(this.shape, shape);
     this.#addProperties(properties);
     this.#findNewProperties();
@@ -441,8 +481,9 @@ export class Replica implements StateMachine {
   }
 
   #install({ install, values, keys }: Received, isCurrent: boolean): void {
-    const { id, version, declared, shape, keepsState, isRestored, timeMs } = install;
+    const { id, version, declared, shape, keepsState, isRestored, timeMs, epoch } = install;
     const progress = this.#progress;
+    this.#effect = { install, previousVersion: this.version, wasConverted: this.isConverted };
     const [state, timers] = keepsState ? [this.#state, values[0]] : [values[0]!, values[1] ?? []];
     this.#state = state;
     if (timers) this.#timers = new Timers(this.#program, timers as ScheduledCall[]);
@@ -451,6 +492,7 @@ export class Replica implements StateMachine {
     if (install.history !== undefined) progress.history = install.history;
     Object.assign(progress, { version, declared, shape }, isRestored && { isRestored });
     if (timeMs !== undefined) progress.timeMs = timeMs;
+    if (epoch !== undefined) progress.epoch = epoch;
     if (isCurrent) this.#verification = undefined;
     else if (!keepsState) {
       // The extra 1 invalidates any checkpoint that was computed from the replaced state.

@@ -6,6 +6,7 @@ import type { ReplicatedLog } from "../../replicated-log.ts";
 import { ReplicationError, type ReplicationErrorCode } from "../../replication-error.ts";
 import type { BatchRouter } from "../calls/batch-router.ts";
 import type { Program } from "../definition/definition.ts";
+import { POSITION_RULE } from "../entries/position.ts";
 import { encodeBatch, hasKey, SMALL_ENTRY_BYTES } from "../entries/entry.ts";
 import {
   encodeDetailed,
@@ -14,6 +15,7 @@ import {
   splitResults,
 } from "../entries/sent-results.ts";
 import { type ActionHistory, isChosen } from "../history/action-history.ts";
+import { actionsIn, type PastRounds } from "../history/past-rounds.ts";
 import {
   ATTEMPT_MS,
   type CallsRequest,
@@ -24,7 +26,9 @@ import {
   encode,
   EVENTS_PROTOCOL,
   type EventsRequest,
+  type FeedRequest,
   LARGEST_REQUEST_BYTES,
+  NO_HISTORY,
   type QueryRequest,
   type Reply,
   type Request,
@@ -83,6 +87,13 @@ interface Parts {
   readonly history: ActionHistory;
   /** Undefined if the definition has no events. */
   readonly hub: TopicHub | undefined;
+  /** Undefined without a stored history. */
+  readonly feed:
+    | {
+        serve(after: string | undefined, signal: AbortSignal): Promise<Reply>;
+        pastRounds: PastRounds;
+      }
+    | undefined;
   readonly clock: Clock;
   /** Resolves when the state has every acknowledged call. */
   readonly catchUp: (timeoutMs: number) => Promise<void>;
@@ -163,6 +174,12 @@ export class ClientServer {
         this.#parts.readiness.track(outsideTraces(() => this.#query(from, request, signal)))
       );
     if (request.kind === "changes") return this.#obstacle() ?? this.#chosenChanges(request, signal);
+    if (request.kind === "feed" && isFeedRequest(request)) {
+      const { feed } = this.#parts;
+      const problem = { code: "invalid-option", message: NO_HISTORY } as const;
+      if (!feed) return { kind: "retry", problem, mayBeApplied: false, isPermanent: true };
+      return this.#obstacle() ?? feed.serve(request.after, signal);
+    }
     return retry("unavailable", "it does not understand the request");
   }
 
@@ -354,14 +371,22 @@ export class ClientServer {
     deadlineMs: number,
     signal: AbortSignal,
   ): Promise<Reply> {
-    const { log, history, readiness } = this.#parts;
+    const { log, history, feed, readiness } = this.#parts;
     // A cluster that replaces another one reuses its indices.
     const { clusterId } = log.status();
     const after = cursor && cursor.clusterId === clusterId ? cursor.index : -1;
     const hasNews = (): boolean => history.lastIndex > after || readiness.isStopping;
     await readiness.until(hasNews, deadlineMs, signal);
+    const isBehind = feed && after >= 0 && after < history.startIndex;
+    const past = isBehind ? await feed.pastRounds(after) : undefined;
     const obstacle = this.#obstacle();
     if (obstacle) return obstacle;
+    if (past)
+      return {
+        kind: "changes",
+        events: actionsIn(past.rounds),
+        upTo: { clusterId, index: past.upTo },
+      };
     const events = history.after(after, MAX_CHANGES_BYTES) ?? [
       { kind: "gap", index: log.machine.index },
     ];
@@ -382,6 +407,10 @@ function resultOf(query: () => unknown): Uint8Array {
     return encodeDetailed(error, MAX_RESULT_BYTES) ?? encodeResult(true, error);
   }
   return encodeResult(false, value);
+}
+
+function isFeedRequest({ after }: FeedRequest): boolean {
+  return after === undefined || after === "now" || POSITION_RULE.accepts(after);
 }
 
 /** A batch of another shape would stop the node that runs it. */

@@ -42,6 +42,41 @@ export function applyWrites(
   applyChange(size, change);
 }
 
+/** A write, for people. `before` is absent for a new key. */
+export interface DescribedWrite {
+  readonly path: readonly unknown[];
+  readonly kind: "set" | "delete" | "splice";
+  /** The index at which a splice starts. */
+  readonly at?: number;
+  readonly before?: unknown;
+  readonly value?: unknown;
+}
+
+/** Reads the writes of one call without applying them. The result shares objects with `state`. */
+export function describeWrites(reader: ByteReader, state: object): DescribedWrite[] {
+  const paths = new Map<unknown, unknown[]>([[state, []]]);
+  const writes = new WriteDecoder(reader, state, new SizeChange(), paths).readAll();
+  return writes.map(({ op, target, key, count, value }): DescribedWrite => {
+    const path = paths.get(target)!;
+    if (op === OP.time)
+      return { path, kind: "set", before: target, value: new Date(value as number) };
+    if (op === OP.splice || op === OP.bytes) {
+      const at = key as number;
+      const end = at + (op === OP.splice ? count : (value as Uint8Array).length);
+      return { path, kind: "splice", at, before: (target as unknown[]).slice(at, end), value };
+    }
+    const isSet = target instanceof Set;
+    const exists =
+      isSet || target instanceof Map ? target.has(key) : Object.hasOwn(target, key as string);
+    return {
+      path: [...path, key],
+      kind: op === OP.delete ? "delete" : "set",
+      ...(exists && { before: isSet ? key : valueAt(target, key) }),
+      ...(op === OP.set && { value: isSet ? key : value }),
+    };
+  });
+}
+
 /** Release 0.3.0 logged writes that overflow a Map or a Set. */
 function requireRoom(writes: readonly Write[]): void {
   let changes: Map<object, { readonly deleted: Set<unknown>; added: number }> | undefined;
@@ -112,8 +147,16 @@ class WriteDecoder {
   readonly #named: object[];
   readonly #created: object[] = [];
   readonly #unfilled: object[] = [];
+  readonly #paths: Map<unknown, unknown[]> | undefined;
 
-  constructor(reader: ByteReader, state: object, change: SizeChange) {
+  /** @param paths Receives the keys that lead to each named object. */
+  constructor(
+    reader: ByteReader,
+    state: object,
+    change: SizeChange,
+    paths?: Map<unknown, unknown[]>,
+  ) {
+    this.#paths = paths;
     this.#change = change;
     this.#reader = reader;
     this.#named = [state];
@@ -152,7 +195,10 @@ class WriteDecoder {
   #find(): object {
     let object: unknown = this.#named[readCount(this.#reader)];
     for (let left = readCount(this.#reader); left > 0 && isObject(object); left--) {
-      object = valueAt(object, this.#value());
+      const parent = object;
+      const key = this.#value();
+      object = valueAt(parent, key);
+      this.#paths?.set(object, [...this.#paths.get(parent)!, key]);
       this.#named.push(object as object);
     }
     if (isObject(object)) return object;

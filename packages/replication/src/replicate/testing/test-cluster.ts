@@ -8,6 +8,7 @@ import type { Consensus } from "../../member/consensus.ts";
 import { MEMBER_DEPENDENCY_RULES } from "../../member/member-options.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
 import type { Replicated } from "../api/replicated.ts";
+import type { HistoryOptions } from "../archive/history-options.ts";
 import { newestBackup } from "../backups/location.ts";
 import { connect } from "../client/connect.ts";
 import type { ReplicatedClient } from "../client/replicated-client.ts";
@@ -74,6 +75,8 @@ export interface TestClusterOptions<
 > extends Definition<State, A> {
   /** Same as in `replicate`. */
   readonly timeoutMs?: number | undefined;
+  /** Same as in `replicate`. @default false */
+  readonly history?: boolean | HistoryOptions | undefined;
   /** The backup that the cluster starts with: a file, or the newest in a directory. It is only read. */
   readonly restoreFrom?: string | undefined;
   /** Reads and writes backups. For encrypted ones, pass one that has the key. @default the disk */
@@ -87,6 +90,7 @@ type AnyNode = Replicated<object, Actions<object>>;
 const RULES: OptionRules<AnyOptions> = {
   ...DEFINITION_RULES,
   timeoutMs: is.anything,
+  history: is.anything,
   restoreFrom: is.nonEmptyString,
   fileSystem: MEMBER_DEPENDENCY_RULES.fileSystem,
 };
@@ -110,7 +114,13 @@ export async function replicateInMemoryWith<
   options: TestClusterOptions<State, A> & { readonly queries?: Q | undefined },
 ): Promise<TestCluster<State, A, Q>> {
   const checked = validate.options<AnyOptions>("replicateInMemory", options as never, RULES);
-  const { timeoutMs = 10_000, restoreFrom, fileSystem = systemFileSystem, ...first } = checked;
+  const {
+    timeoutMs = 10_000,
+    history,
+    restoreFrom,
+    fileSystem = systemFileSystem,
+    ...first
+  } = checked;
   const definitions = ADDRESSES.map((): AnyDefinition => first);
   const clock = new TestClock();
   const network = createMemoryNetwork({}, { clock });
@@ -128,7 +138,14 @@ export async function replicateInMemoryWith<
     };
     nodes[position] = await replicateWith(
       { ...consensus, createNode },
-      { ...definitions[position]!, ...place, timeoutMs, serveClients: true, log: FAST_ELECTIONS },
+      {
+        ...definitions[position]!,
+        ...place,
+        timeoutMs,
+        history,
+        serveClients: true,
+        log: FAST_ELECTIONS,
+      },
       {
         clock,
         fileSystem: disks[position],

@@ -4,11 +4,15 @@
  */
 import type { Clock, Timer } from "@quorate/runtime";
 import { Waiters } from "../../waiters.ts";
+import type { Program } from "../definition/definition.ts";
+import { mayLackEvents } from "../entries/code-digest.ts";
 import type { TopicEvent } from "../entries/emitted-events.ts";
 import { History } from "../history/history.ts";
+import type { PastRounds } from "../history/past-rounds.ts";
 import { ATTEMPT_MS, type EventsReply, type EventsRequest } from "../protocol/client-protocol.ts";
 
 interface Parts {
+  readonly program: Program;
   readonly clock: Clock;
   /** The index of the replica's last entry. */
   readonly index: () => number;
@@ -40,6 +44,8 @@ const MAX_PAGE_BYTES = 8 * 1024 * 1024;
 const SESSION_MS = 10_000;
 
 export class TopicHub {
+  /** Set if the node has a stored history. */
+  pastRounds: PastRounds | undefined;
   readonly #parts: Parts;
   readonly #history = new History<TopicEvent>();
   readonly #sessions = new Map<string, Session>();
@@ -121,10 +127,38 @@ export class TopicHub {
     const hasNews = (): boolean => isImmediate || session.isWoken || session.queue?.length !== 0;
     await session.waiters.until(hasNews, clock.now() + ATTEMPT_MS, signal);
     session.isWoken = false;
-    return () =>
-      this.#sessions.get(feed) === session
-        ? this.#take(session, addedAfter, clusterId)
-        : { kind: "no-session" };
+    const isBehind = this.pastRounds && !session.queue && session.index >= 0;
+    const past = isBehind ? await this.#pastEvents(session) : undefined;
+    return () => {
+      if (this.#sessions.get(feed) !== session) return { kind: "no-session" };
+      if (!past) return this.#take(session, addedAfter, clusterId);
+      const { events, upTo } = past;
+      session.index = upTo;
+      // Only the last page is followed by the events in memory, so this copies them once.
+      session.queue = this.#history.after(upTo)?.filter(({ topic }) => session.topics.has(topic));
+      return { kind: "events", events, isGap: false, addedAfter, upTo: { clusterId, index: upTo } };
+    };
+  }
+
+  /** Reads the session's next events from the stored history, up to a round that may lack some. */
+  async #pastEvents({
+    index: after,
+    topics,
+  }: Session): Promise<{ events: TopicEvent[]; upTo: number } | undefined> {
+    const past = await this.pastRounds!(after);
+    const events: TopicEvent[] = [];
+    let bytes = 0;
+    for (const { index, round } of past?.rounds ?? []) {
+      const own = round.batches.flatMap((batch) =>
+        batch.events.filter(({ topic }) => topics.has(topic)),
+      );
+      const hasChanged = round.batches.some(({ changedBy }) => changedBy.length > 0);
+      bytes = own.reduce((sum, event) => sum + event.bytes, bytes);
+      if (bytes > MAX_PAGE_BYTES || (hasChanged && mayLackEvents(this.#parts.program, round)))
+        return index - 1 > after ? { events, upTo: index - 1 } : undefined;
+      for (const event of own) events.push({ index, ...event });
+    }
+    return past && { events, upTo: past.upTo };
   }
 
   #open(

@@ -1,15 +1,11 @@
 /** Adds the new properties of this node's `state` option to the replicated state. */
 import { emitWarning } from "@quorate/runtime/internal";
-import { ByteWriter } from "../../core/byte-writer.ts";
 import type { Program } from "../definition/definition.ts";
 import type { Path } from "../definition/shape.ts";
-import { encodeEntry, OUTCOME, type Round } from "../entries/entry.ts";
 import { addInitialValues, describePath, missingPaths } from "../replica/nested-properties.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { EntryWriter } from "../rounds/entry-writer.ts";
-import { PendingState } from "../state/pending-state.ts";
-import { runAction } from "../state/run-action.ts";
-import { Transaction } from "../state/transaction.ts";
+import { HOLD_MS, isApplied, roundThatWrites } from "./direct-write.ts";
 
 interface Parts {
   readonly program: Program;
@@ -18,8 +14,6 @@ interface Parts {
   readonly caller: string;
 }
 
-/** Time for which the other nodes hold back their rounds. */
-const HOLD_MS = 2_000;
 const MAX_NAMED_PATHS = 10;
 const DECLARE = "quorate:declare";
 
@@ -35,35 +29,19 @@ export async function declare(parts: Parts, nodeId: string): Promise<void> {
     if (!replica.hold)
       await writer.commit({ kind: "hold", by: nodeId, forMs: HOLD_MS, replaces: undefined });
     if (replica.version !== program.version) return;
-    const round = roundThatAdds(parts, missing());
+    const paths = missing();
+    const round = roundThatWrites(program, replica, {
+      name: DECLARE,
+      caller: `${parts.caller}/declare`,
+      timeMs: replica.timeMs,
+      write: (view) => addInitialValues(program, view, paths),
+      keepsUnused: true,
+    });
     await writer.commit(round);
-    if (replica.lastSequenceOf(round.batches[0]!.caller) < round.batches[0]!.sequence) return;
+    if (!isApplied(round, replica)) return;
   }
   const { version, shape } = program;
   await writer.commit({ kind: "declare", version, properties: replica.newProperties ?? {}, shape });
-}
-
-function roundThatAdds({ program, replica, caller: node }: Parts, paths: readonly Path[]): Round {
-  const output = { writer: new ByteWriter(), maxBytes: Infinity };
-  const { threw, value, hasWrites } = PendingState.over(replica.state, (pending) =>
-    runAction(new Transaction(pending), (view) => addInitialValues(program, view, paths), output),
-  );
-  if (threw) throw value;
-  const caller = `${node}/declare`;
-  const { timeMs, version, revision } = replica;
-  const id = { caller, sequence: replica.lastSequenceOf(caller) + 1, timeMs };
-  const batch = {
-    ...id,
-    calls: encodeEntry({ kind: "batch", ...id, version, calls: [[DECLARE, []]] }),
-    outcomes: Uint8Array.of(hasWrites ? OUTCOME.hasWrites | OUTCOME.hasChanged : 0),
-    writes: output.writer.finish(),
-    timers: [],
-    events: [],
-    changedBy: [DECLARE],
-    // A cluster with nothing but initial values still accepts a restore.
-    hasOnlyTimers: true,
-  };
-  return { kind: "round", base: revision, hasEvents: program.hasEvents, batches: [batch] };
 }
 
 function warnOfUnknown(paths: readonly Path[]): void {

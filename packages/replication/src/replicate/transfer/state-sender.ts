@@ -33,6 +33,8 @@ interface Parts {
   readonly log: ReplicatedLog<Replica>;
   readonly readiness: Readiness;
   readonly peers: Peers;
+  /** Whether an installation records its time, for the history. */
+  readonly keepsHistory: boolean;
   readonly clock: Clock;
 }
 
@@ -187,7 +189,7 @@ export class StateSender {
    * this node's replica builds its copy from the parts.
    */
   async #encode(id: string, choose: Choose): Promise<EncodedState | undefined> {
-    const { clock, readiness } = this.#parts;
+    const { clock, readiness, peers, keepsHistory } = this.#parts;
     const chosen = this.#isOpen(id) ? await choose() : undefined;
     if (!chosen) return undefined;
     const { state, timers, keys = [], keepsTimers, storeId, ...effects } = chosen;
@@ -209,6 +211,7 @@ export class StateSender {
       }
     }
     return {
+      ...(keepsHistory && { timeMs: Math.max(this.#replica.timeMs, peers.timeMs) }),
       ...effects,
       history: storeId,
       parts,

@@ -6,8 +6,8 @@ import { type Clock, pause } from "@quorate/runtime";
 import { emitFailure } from "@quorate/runtime/internal";
 import type { ReconfigurableNode } from "../../driver/reconfigurable-log.ts";
 import { ReplicationError } from "../../replication-error.ts";
-import type { FirstRestore } from "../backups/first-restore.ts";
 import type { Program } from "../definition/definition.ts";
+import { nextEpoch, partsOf, placeOf } from "../entries/position.ts";
 import type { Peers } from "../readiness/peers.ts";
 import type { Readiness } from "../readiness/readiness.ts";
 import { declaredOf } from "../replica/declared-properties.ts";
@@ -16,6 +16,7 @@ import type { Replica } from "../replica/replica.ts";
 import type { EntryWriter } from "../rounds/entry-writer.ts";
 import { copyInSlices } from "../state/in-slices.ts";
 import { declare } from "./declare.ts";
+import type { FirstRestore } from "./first-restore.ts";
 import type { StateSender, StateToSend } from "./state-sender.ts";
 
 interface Parts {
@@ -95,7 +96,13 @@ export class StateSync {
       if (replica.isConverted && !resetsTime) return;
       const choose = (): StateToSend | undefined =>
         resetsTime && replica.isConverted
-          ? { ...this.#current(), keepsState: true, keepsTimers: true, timeMs: peers.timeMs }
+          ? {
+              ...this.#current(),
+              keepsState: true,
+              keepsTimers: true,
+              timeMs: peers.timeMs,
+              epoch: nextEpoch(replica.epoch, peers.timeMs),
+            }
           : this.#converted();
       const outcome =
         replica.isConverted || peers.doAllDoubt ? await sender.send(choose) : undefined;
@@ -164,8 +171,24 @@ export class StateSync {
 
   #restored(backup: VersionedState): StateToSend {
     const { state, timers, version, declared, storeId = this.#parts.caller, lastChange } = backup;
-    const { keys, shape } = backup;
-    return { state, timers, keys, version, declared, shape, storeId, lastChange, isRestored: true };
+    const { keys, shape, mark } = backup;
+    const lastEpoch = Math.max(this.#replica.epoch, mark ? partsOf(mark).epoch : 0);
+    const origin = {
+      epoch: nextEpoch(lastEpoch, this.#parts.peers.timeMs),
+      restoredTo: mark && placeOf(mark),
+    };
+    return {
+      state,
+      timers,
+      keys,
+      version,
+      declared,
+      shape,
+      storeId,
+      lastChange,
+      ...origin,
+      isRestored: true,
+    };
   }
 
   #unknown(problem: string): ReplicationError {
@@ -207,7 +230,7 @@ export class StateSync {
     if (readiness.isStopped) return undefined;
     try {
       const took = (durationMs: number): void => peers.migrationTook(durationMs);
-      const migrated = await migrate(program, old, peers.timeMs, clock, took);
+      const { mark: _, ...migrated } = await migrate(program, old, peers.timeMs, clock, took);
       const keepsTimers = migrated.timers === old.timers;
       return { ...migrated, keepsState: !program.migrate, keepsTimers };
     } catch (error) {

@@ -1,12 +1,14 @@
 import { emitWarning } from "@quorate/runtime/internal";
 import { messageOf } from "@quorate/runtime/options/internal";
+import { historyOf, rollForward } from "../archive/roll-forward.ts";
+import { readBackup } from "../backups/backup-file.ts";
+import { parseNames } from "../backups/backup-names.ts";
+import { type BackupStore, openStore, type StoreParts } from "../backups/backup-store.ts";
+import { newestBackup } from "../backups/location.ts";
 import type { Program } from "../definition/definition.ts";
+import { partsOf } from "../entries/position.ts";
 import type { Peers } from "../readiness/peers.ts";
 import { migrate, type VersionedState } from "../replica/migration.ts";
-import { readBackup } from "./backup-file.ts";
-import { parseNames } from "./backup-names.ts";
-import { type BackupStore, openStore, type StoreParts } from "./backup-store.ts";
-import { newestBackup } from "./location.ts";
 
 type Parts = StoreParts & { readonly program: Program };
 
@@ -19,12 +21,14 @@ const PAUSE_FACTOR = 4;
 const SILENT_MEMBER_MS = 10_000;
 
 /**
- * Loads the backup that `restoreFrom` names. It never falls back on an older backup, nor on an
+ * Loads the backup that `restoreFrom` names, or the newest state of a location. It never falls back on an older backup, nor on an
  * empty state while there may be a backup, because either would lose data without anyone deciding so.
  */
 export class FirstRestore {
   /** The newest backup that this node sees. Null if there is none, and undefined if that is unknown. */
   newest: string | null | undefined;
+  /** The last mark of the history beside that backup. */
+  reach: string | undefined;
   /** Whether the location is that of `backups`, which is empty at the very first start. */
   readonly isDefault: boolean;
   readonly #restoreFrom: string;
@@ -59,13 +63,13 @@ export class FirstRestore {
    * that fails, if another member will restore, or if it is too early to retry.
    */
   async attempt(address: string, peers: Peers): Promise<VersionedState | "none" | undefined> {
-    const { program, fileSystem, clock, signal } = this.#parts;
+    const { program, clock, signal } = this.#parts;
     const startedMs = clock.now();
     if (startedMs < this.#nextAttemptMs) return undefined;
     try {
       const name = this.#name ?? (await this.#choose(address, peers));
       if (name === null) return "none";
-      const stored = name && (await this.#store.get(name, (path) => readBackup(fileSystem, path)));
+      const stored = name && (await this.#load(name));
       const backup = stored ? await migrate(program, stored, peers.timeMs, clock) : undefined;
       this.#problem = undefined;
       return backup;
@@ -81,6 +85,11 @@ export class FirstRestore {
     }
   }
 
+  #load(name: string): Promise<VersionedState> {
+    if (!this.#name) return rollForward(this.#restoreFrom, parseNames([name])[0]!, this.#parts);
+    return this.#store.get(name, (path) => readBackup(this.#parts.fileSystem, path));
+  }
+
   /**
    * Returns a name if this node is the one to restore. The members compare their newest backups,
    * because each may have a directory of its own, with the backups of its terms as leader. Returns
@@ -92,7 +101,11 @@ export class FirstRestore {
     const isOverridden = (): boolean =>
       this.isDefault && peers.backupProfiles.some(([, one]) => one.restores && !one.isDefault);
     try {
-      this.newest = isOverridden() ? null : (newestBackup(await this.#store.list()) ?? null);
+      const newest = isOverridden() ? undefined : newestBackup(await this.#store.list());
+      const history =
+        newest && (await historyOf(this.#restoreFrom, parseNames([newest])[0]!, this.#parts));
+      this.newest = newest ?? null;
+      this.reach = history ? history.timeline.head : undefined;
     } catch (error) {
       this.newest = undefined;
       throw error;
@@ -104,11 +117,14 @@ export class FirstRestore {
       peers.silent.length > 0 && clock.now() < this.#firstPollMs + SILENT_MEMBER_MS;
     const others = peers.backupProfiles.filter(([, { restores }]) => restores);
     if (awaitsMember || others.some(([, { newest }]) => newest === undefined)) return undefined;
-    const candidates = [[address, { newest: this.newest }] as const, ...others]
-      .flatMap(([member, { newest }]) =>
-        parseNames(newest ? [newest] : []).map((backup) => ({ ...backup, member })),
+    const candidates = [[address, { newest: this.newest, reach: this.reach }] as const, ...others]
+      .flatMap(([member, { newest, reach }]) =>
+        parseNames(newest ? [newest] : []).map((backup) => {
+          const reachMs = Math.max(backup.createdAtMs, reach ? partsOf(reach).timeMs : 0);
+          return { ...backup, member, reachMs };
+        }),
       )
-      .toSorted((a, b) => b.createdAtMs - a.createdAtMs || (a.member < b.member ? -1 : 1));
+      .toSorted((a, b) => b.reachMs - a.reachMs || (a.member < b.member ? -1 : 1));
     const [best] = candidates;
     if (!best && this.isDefault) {
       if (peers.silent.length === 0) return null;

@@ -1,0 +1,223 @@
+import type { Clock } from "@quorate/runtime";
+import { writeBackup } from "../backups/backup-file.ts";
+import { partsOf } from "../entries/position.ts";
+import { changesOf } from "../history/change.ts";
+import type { FrozenReplica, Replica } from "../replica/replica.ts";
+import { sizeOfState } from "../state/state-size.ts";
+import type { DiskBudget } from "./disk-budget.ts";
+import { type HistoryFile, nameOf, type Origin } from "./history-names.ts";
+import { HistoryReader } from "./history-reader.ts";
+import type { OwnFiles } from "./own-files.ts";
+import type { RecentRecords } from "./recent-records.ts";
+import { containedIn, cutoffOf, isExpired } from "./retention.ts";
+import type { SegmentWriter } from "./segment-writer.ts";
+import { copyInto, readRecords, type Shelf, type ShelvedFile, writeRecords } from "./shelf.ts";
+import { type Link, Timeline } from "./timeline.ts";
+
+export interface CuratorParts {
+  readonly replica: Replica;
+  readonly recent: RecentRecords;
+  readonly files: OwnFiles;
+  /** Undefined for a bucket. */
+  readonly budget: DiskBudget | undefined;
+  readonly keepMs: number;
+  readonly origin: () => Origin;
+  /** The wall time on which the members agree. */
+  readonly timeMs: () => number;
+  /** The shelves that may have the records that this place lacks. */
+  readonly sources: () => readonly Shelf[];
+  readonly mayRemove: (file: HistoryFile) => boolean;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+/** A state is stored once the records since the last take this much, and this many times its size. */
+const STATE_AFTER = { bytes: 64 * 1024 * 1024, states: 4 };
+/** Records expire together with the state before them, so the window has at least this many states. */
+const STATES_PER_WINDOW = 4;
+/** The time between two searches for missing records, and after one that has failed. */
+const FILL_MS = { usual: 600_000, retry: 10_000 };
+
+/** In a timeline, the name of the records that are not written yet. */
+const PENDING = "";
+
+/** Stores states, removes what has expired, and copies missing records from other shelves. */
+export class Curator {
+  /** Whether the files give the state at the last written record. */
+  reachesHead = false;
+  /** The mark from which every later state can be computed. */
+  firstState: string | undefined;
+  readonly #parts: CuratorParts;
+  /** The value of `addedBytes` at the last stored state. */
+  #bytesAtState = 0;
+  /** When this node first saw a record after the last stored state. */
+  #changedAtMs: number | undefined;
+  /** The name of the file that stands for the expired records after the last change. */
+  #summary: string | undefined;
+  #nextFillMs = 0;
+  #interruptions = 0;
+
+  constructor(parts: CuratorParts) {
+    this.#parts = parts;
+  }
+
+  /** Call it when the state was replaced, or records may be missing. */
+  interrupt(): void {
+    this.reachesHead = false;
+    this.#nextFillMs = 0;
+    this.#interruptions++;
+  }
+
+  /**
+   * @param installed A state that has replaced the previous one.
+   * @param write Writes the records that are due. Resolves to undefined if it is behind or ahead.
+   */
+  async step(
+    installed: FrozenReplica | undefined,
+    write: () => Promise<SegmentWriter | undefined>,
+  ): Promise<void> {
+    const { replica, clock } = this.#parts;
+    const interruptions = this.#interruptions;
+    const isInterrupted = (): boolean => this.#interruptions !== interruptions;
+    if (installed) await this.#store(installed);
+    const writer = await write();
+    if (!writer) return this.#removeExcess();
+    if (isInterrupted()) return;
+    if (this.#needsState(this.#timelineOf(writer))) {
+      await this.#store(replica.freeze());
+      writer.cut();
+    }
+    const timeline = this.#timelineOf(writer);
+    this.reachesHead = timeline.reachesHead && !isInterrupted();
+    const cutoff = await this.#removeExpired(timeline);
+    await this.#removeExcess();
+    if (clock.now() >= this.#nextFillMs) await this.#fill(writer, cutoff, isInterrupted);
+    this.firstState = this.#timelineOf(writer).firstState?.to;
+  }
+
+  /** Includes the records in memory, which a crash cannot lose because the log still has them. */
+  #timelineOf({ written }: SegmentWriter): Timeline<ShelvedFile> {
+    const { files, recent, origin } = this.#parts;
+    const { head } = recent;
+    const pending = { ...origin(), name: PENDING, kind: "calls", from: written, to: head } as const;
+    return new Timeline([...files.all, { ...pending, shelf: files.shelf }], head, origin());
+  }
+
+  get #stateBytes(): number {
+    return sizeOfState(this.#parts.replica.state).bytes;
+  }
+
+  #needsState({ reachesHead, states, links, head }: Timeline): boolean {
+    const { recent, keepMs, timeMs } = this.#parts;
+    const newest = states.at(-1)?.to;
+    if (newest === head) return false;
+    if (!reachesHead) return true;
+    const first = links.find(({ to }) => to > newest!)!;
+    this.#changedAtMs ??= Math.min(timeMs(), partsOf(first.to).timeMs);
+    const dueBytes = Math.max(STATE_AFTER.bytes, STATE_AFTER.states * this.#stateBytes);
+    return (
+      recent.addedBytes - this.#bytesAtState >= dueBytes ||
+      timeMs() - this.#changedAtMs >= keepMs / STATES_PER_WINDOW
+    );
+  }
+
+  async #store(contents: FrozenReplica): Promise<void> {
+    const { files, budget, recent, origin, timeMs, signal } = this.#parts;
+    try {
+      // It would displace the records, and then be removed itself.
+      if (budget && this.#stateBytes > budget.limitBytes / 2) return;
+      const { addedBytes } = recent;
+      const file = { ...origin(), kind: "state", from: contents.mark, to: contents.mark } as const;
+      await files.put(file, (target) => writeBackup(target, contents, timeMs(), signal));
+      this.#bytesAtState = addedBytes;
+      this.#changedAtMs = undefined;
+    } finally {
+      contents.release();
+    }
+  }
+
+  /** Resolves to the mark up to which the history has expired. */
+  async #removeExpired(timeline: Timeline<ShelvedFile>): Promise<string | undefined> {
+    const { files, keepMs, timeMs, mayRemove } = this.#parts;
+    const cutoff = cutoffOf(timeline, timeMs(), keepMs);
+    const links = timeline.links.filter(
+      ({ file }) => file.name !== PENDING && isExpired(file, cutoff),
+    );
+    if (links.at(-1)?.file.name !== this.#summary) this.#summary = await this.#summarize(links);
+    const expired = files.all.filter(
+      (file) => isExpired(file, cutoff) && file.name !== this.#summary,
+    );
+    for (const file of expired.filter(mayRemove)) await files.remove(file);
+    for (const file of containedIn(files.all).filter(mayRemove)) await files.remove(file);
+    return cutoff;
+  }
+
+  /**
+   * A reader's position is that of the last change, which later entries without one do not move. A
+   * file without records replaces those entries, so that the reader can resume after any idle time.
+   */
+  async #summarize(links: readonly Link<ShelvedFile>[]): Promise<string | undefined> {
+    const { files } = this.#parts;
+    const last = links.at(-1);
+    if (!last) return undefined;
+    let from = last.to;
+    for (const { file, to } of links.toReversed()) {
+      if (to !== from) continue;
+      const records = (await readRecords(file)).filter(({ mark }) => mark <= to);
+      const changed = records.findLast((record) =>
+        changesOf(record, "").some(([all]) => all.length),
+      );
+      from = changed?.mark ?? file.from;
+      if (changed) break;
+    }
+    if (from === last.to) return undefined;
+    const summary = { ...last.file, kind: "calls", from, to: last.to } as const;
+    const name = nameOf(summary);
+    // A file of that name may have the arguments of calls that were rejected.
+    if (name === last.file.name && (await readRecords(last.file)).length > 0)
+      await files.remove(last.file);
+    await files.put(summary, (file) => writeRecords(file, []));
+    return name;
+  }
+
+  async #removeExcess(): Promise<void> {
+    const { files, budget, mayRemove } = this.#parts;
+    const excess = (await budget?.measure(files.all, this.#stateBytes)) ?? [];
+    for (const file of excess.filter(mayRemove)) await files.remove(file);
+  }
+
+  /** Copies the files that this place lacks, newest first. */
+  async #fill(
+    writer: SegmentWriter,
+    cutoff: string | undefined,
+    isInterrupted: () => boolean,
+  ): Promise<void> {
+    const { files, budget, origin, sources, clock, signal } = this.#parts;
+    this.#nextFillMs = clock.now() + FILL_MS.retry;
+    const own = this.#timelineOf(writer);
+    const isComplete = partsOf(own.start).index === 0 || own.start <= (cutoff ?? "");
+    const oldest = own.links[0]?.file.from ?? own.head;
+    const hasRoom = (): boolean => !budget || budget.usedBytes < budget.limitBytes / 2;
+    if (isComplete || (own.start === oldest && !hasRoom())) return;
+    const { timeline, failures } = await HistoryReader.open(sources(), own.head, origin());
+    const missing = [
+      ...timeline.links
+        .filter(({ file, to }) => !own.covers(file.from, to))
+        .map(({ file }) => file),
+      ...timeline.states.filter(
+        ({ to }) => to <= own.start && !own.states.some((state) => state.to === to),
+      ),
+    ];
+    for (const file of missing.sort((a, b) => (a.name < b.name ? 1 : -1))) {
+      if (isInterrupted() || signal.aborted) return;
+      if (isExpired(file, cutoff) || (file.to <= oldest && !hasRoom())) break;
+      try {
+        await files.put(file, (target) => copyInto(target, file));
+      } catch {
+        return; // The member may have stopped, or removed the file.
+      }
+      await this.#removeExcess();
+    }
+    if (failures.length === 0 && !isInterrupted()) this.#nextFillMs = clock.now() + FILL_MS.usual;
+  }
+}
