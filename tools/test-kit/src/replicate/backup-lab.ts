@@ -2,27 +2,13 @@ import type { Consensus } from "@quorate/replication/member";
 import { openBackup } from "@quorate/replication/replicate";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { createLab, type Node, type Options, PEERS } from "./lab.ts";
+import { mount, TO } from "./mount.ts";
 
-export const TO = "/backups";
+export { TO };
 
 /** Returns a new disk on which `TO` is a mount of `shared`. */
 export function diskWith(shared: MemoryFileSystem): MemoryFileSystem {
-  const disk = new MemoryFileSystem();
-  for (const name of [
-    "open",
-    "rename",
-    "list",
-    "remove",
-    "makeDirectory",
-    "syncDirectory",
-  ] as const) {
-    const own = disk[name].bind(disk) as (...args: unknown[]) => never;
-    disk[name] = (path: string, ...rest: unknown[]) =>
-      path.startsWith(TO)
-        ? (Reflect.apply(shared[name], shared, [path, ...rest]) as never)
-        : own(path, ...rest);
-  }
-  return disk;
+  return mount(new MemoryFileSystem(), shared);
 }
 
 export function createBackupLab(consensus: Consensus) {
