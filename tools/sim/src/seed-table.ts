@@ -75,6 +75,8 @@ export const SEED_TABLE: Readonly<Record<string, number>> = {
   "raft-canary": 4,
   "paxos-canary": 4,
   "zab-canary": 4,
+  "raft-history": 8,
+  "paxos-history": 4,
   "raft-topics": 20,
   "paxos-topics": 6,
   "zab-topics": 6,

@@ -62,6 +62,8 @@ export class StoredHistory {
   readonly #localShelf: Shelf;
   readonly #remoteShelf: Shelf | undefined;
   readonly #stopServing: Unsubscribe;
+  /** By the store ID and the cluster ID, which change only at the start or a restore. */
+  readonly #origins = new Map<string, Origin>();
   #running: Promise<unknown> = Promise.resolve();
   #notLeadingAtMs: number;
 
@@ -154,7 +156,8 @@ export class StoredHistory {
   get #origin(): Origin {
     const { log } = this.#parts;
     const { clusterId = "" } = log.status();
-    return { store: digest(log.machine.lineage.storeId ?? clusterId), cluster: digest(clusterId) };
+    const { storeId = clusterId } = log.machine.lineage;
+    return this.#origins.getOrInsertComputed(`${storeId} ${clusterId}`, () => ({ store: digest(storeId), cluster: digest(clusterId) }));
   }
 
   #isLeader(): boolean {

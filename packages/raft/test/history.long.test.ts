@@ -1,0 +1,4 @@
+import { historyCases } from "@quorate/test-kit/history-cases";
+import { raftConsensus, recoverRaft } from "../src/index.ts";
+
+historyCases(raftConsensus, recoverRaft);
