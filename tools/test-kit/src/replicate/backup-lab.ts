@@ -15,7 +15,11 @@ export function createBackupLab(consensus: Consensus) {
   const lab = createLab(consensus);
   const shared = new MemoryFileSystem();
   for (const address of PEERS) lab.disks.set(address, diskWith(shared));
-  const names = (): Promise<string[]> => shared.list(TO).then((all) => all.filter((name) => name !== "history"), () => []);
+  const names = (): Promise<string[]> =>
+    shared.list(TO).then(
+      (all) => all.filter((name) => name !== "history"),
+      () => [],
+    );
   const soupIn = async (name: string): Promise<number> =>
     (await openBackup<{ state: { soup: number } }>(`${TO}/${name}`, { fileSystem: shared })).state
       .soup;

@@ -1,6 +1,11 @@
 import type { RecoverDependencies, RecoverOptions } from "@quorate/replication/driver";
 import type { Consensus } from "@quorate/replication/member";
-import { type Change, openBackup, subscribe, withIdempotencyKey } from "@quorate/replication/replicate";
+import {
+  type Change,
+  openBackup,
+  subscribe,
+  withIdempotencyKey,
+} from "@quorate/replication/replicate";
 import { callOperation } from "@quorate/replication/replicate/internal";
 import { FileSystemError, seededRandom } from "@quorate/runtime";
 import { readFile } from "@quorate/runtime/internal";
@@ -24,7 +29,9 @@ const SHOP: Options = {
       return (state.soup -= count);
     },
     use(state: any, id: number, usage: number) {
-      const tenant = state.tenants.get(id) ?? state.tenants.set(id, { usage: 0, tags: new Set(), log: [] }).get(id);
+      const tenant =
+        state.tenants.get(id) ??
+        state.tenants.set(id, { usage: 0, tags: new Set(), log: [] }).get(id);
       tenant.usage += usage;
       tenant.tags.add(`used ${usage}`);
       tenant.log.push(usage);
@@ -39,7 +46,8 @@ const SHOP: Options = {
 } as Options;
 const BACKED_UP: Options = { ...SHOP, backups: { to: TO } };
 
-const textOf = (change: any): string => (change.kind === "action" ? `${change.action} ${change.args}` : change.kind);
+const textOf = (change: any): string =>
+  change.kind === "action" ? `${change.action} ${change.args}` : change.kind;
 
 function createHistoryLab(consensus: Consensus) {
   const lab = createBackupLab(consensus);
@@ -50,18 +58,29 @@ function createHistoryLab(consensus: Consensus) {
     read: (source: Pick<Node, "changes">, count: number, after?: string): Promise<any[]> => {
       const take = async (): Promise<Change[]> => {
         const changes: Change[] = [];
-        for await (const change of source.changes({ after })) if (changes.push(change as Change) === count) break;
+        for await (const change of source.changes({ after }))
+          if (changes.push(change) === count) break;
         return changes;
       };
       return lab.done(take());
     },
     operate: (node: string, name: "getAt" | "history" | "restoreAt", args: object): Promise<any> =>
-      lab.done(started.then(() => callOperation(operator, node, name, args as never, { signal: new AbortController().signal }))),
+      lab.done(
+        started.then(() =>
+          callOperation(operator, node, name, args as never, {
+            signal: new AbortController().signal,
+          }),
+        ),
+      ),
     buyEach: async (node: Node, counts: readonly number[]): Promise<void> => {
       for (const count of counts) await lab.done(node.actions.buy(count));
     },
     /** Includes the open segments only once a snapshot or a reader has had them written. */
-    filesOn: (address: string): Promise<string[]> => lab.disks.get(address)!.list("/data/history").catch(() => []),
+    filesOn: (address: string): Promise<string[]> =>
+      lab.disks
+        .get(address)!
+        .list("/data/history")
+        .catch(() => []),
   };
 }
 
@@ -89,8 +108,19 @@ function feedCases(consensus: Consensus, recover: Recover): void {
     await done((a.actions as any).buyLater(4, 100));
     await clock.advance(500);
     const all = await read(await connect(), 6);
-    expect(all.map(textOf)).toEqual(["created", "buy 1", "buy 2", "buy 3", "buyLater 4,100", "buy 4"]);
-    expect(all[2]).toMatchObject({ events: [{ topic: "sold", event: 2 }], hasChanged: true, atMs: all[1].atMs });
+    expect(all.map(textOf)).toEqual([
+      "created",
+      "buy 1",
+      "buy 2",
+      "buy 3",
+      "buyLater 4,100",
+      "buy 4",
+    ]);
+    expect(all[2]).toMatchObject({
+      events: [{ topic: "sold", event: 2 }],
+      hasChanged: true,
+      atMs: all[1].atMs,
+    });
     expect(all[5].timer).toBe("buy 4");
     for (const [at, { position }] of all.slice(0, -1).entries())
       expect(await read(b, 5 - at, position)).toEqual(all.slice(at + 1));
@@ -102,13 +132,17 @@ function feedCases(consensus: Consensus, recover: Recover): void {
     const [a] = await startAll({ ...SHOP, history: undefined });
     await buyEach(a, [1]);
     for (const source of [a, await connect()])
-      await expect(read(source, 1)).rejects.toMatchObject({ code: "invalid-option", message: /backups or history/ });
+      await expect(read(source, 1)).rejects.toMatchObject({
+        code: "invalid-option",
+        message: /backups or history/,
+      });
     await startAll({ ...BACKED_UP, history: false });
     expect(await filesOn(A)).toEqual([]);
   });
 
   test("the history outlives the replacement of every disk, one after the other", async () => {
-    const { startAll, start, kill, done, read, buyEach, clock, disks, shared, operate } = createHistoryLab(consensus);
+    const { startAll, start, kill, done, read, buyEach, clock, disks, shared, operate } =
+      createHistoryLab(consensus);
     const options = { ...SHOP, log: SMALL_LOG };
     const nodes = await startAll(options);
     for (const [at, address] of PEERS.entries()) {
@@ -123,17 +157,22 @@ function feedCases(consensus: Consensus, recover: Recover): void {
     const all = await read(nodes[2], 10);
     expect(all.slice(1).map(({ args }) => args[0])).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9]);
     const moment = { position: all[2].position };
-    expect(await operate(C, "getAt", { moment, path: ["soup"], limit: 1 })).toMatchObject({ value: 997 });
+    expect(await operate(C, "getAt", { moment, path: ["soup"], limit: 1 })).toMatchObject({
+      value: 997,
+    });
   });
 
   test("listeners and subscribers that have fallen behind a snapshot miss nothing", async () => {
-    const { startAll, connect, done, buyEach, clock, isolate, heal, network } = createHistoryLab(consensus);
+    const { startAll, connect, done, buyEach, clock, isolate, heal, network } =
+      createHistoryLab(consensus);
     const [a, , c] = await startAll({ ...SHOP, log: SMALL_LOG });
     await done(a.transferLeadership(A));
     const client = await connect();
     const heard = [c, client].flatMap((source: any) => {
       const [actions, events]: unknown[][] = [[], []];
-      source.onChange((event: any) => actions!.push(event.args?.[0] ?? event.kind), { eachAction: true });
+      source.onChange((event: any) => actions!.push(event.args?.[0] ?? event.kind), {
+        eachAction: true,
+      });
       subscribe(source, "sold", (update: any) => events!.push(update.event ?? update.kind));
       return [actions, events];
     });
@@ -150,7 +189,8 @@ function feedCases(consensus: Consensus, recover: Recover): void {
   });
 
   test("after a recovery, a reader of lost calls is told so, and positions go on ascending", async () => {
-    const { startAll, start, kill, done, read, buyEach, clock, isolate, heal, disks, operate } = createHistoryLab(consensus);
+    const { startAll, start, kill, done, read, buyEach, clock, isolate, heal, disks, operate } =
+      createHistoryLab(consensus);
     const [a] = await startAll(BACKED_UP);
     await done(a.transferLeadership(A));
     await buyEach(a, [1]);
@@ -161,7 +201,12 @@ function feedCases(consensus: Consensus, recover: Recover): void {
     const [, kept, , lost] = await read(a, 4);
     for (const address of PEERS) await kill(address);
     heal();
-    await done(recover({ directory: "/data", nodeId: C }, { fileSystem: disks.get(C), random: seededRandom(1) }));
+    await done(
+      recover(
+        { directory: "/data", nodeId: C },
+        { fileSystem: disks.get(C)!, random: seededRandom(1) },
+      ),
+    );
     const c = await start(C, { ...BACKED_UP, peers: [] });
     const [early] = await read(c, 1, lost.position);
     await buyEach(c, [4, 5, 6]);
@@ -169,10 +214,14 @@ function feedCases(consensus: Consensus, recover: Recover): void {
     expect(later.map(textOf)).toEqual(["restored", "buy 4", "buy 5", "buy 6"]);
     expect([early, later[0].to]).toEqual([later[0], kept.position]);
     expect(await read(c, 3, early.position)).toEqual(later.slice(1));
-    expect([lost, ...later].map(({ position }) => position)).toEqual([lost, ...later].map(({ position }) => position).sort());
+    expect([lost, ...later].map(({ position }) => position)).toEqual(
+      [lost, ...later].map(({ position }): string => position).sort(),
+    );
     expect((await read(c, 3, kept.position)).map(textOf)).toEqual(["buy 4", "buy 5", "buy 6"]);
     const moment = { position: lost.position };
-    await expect(operate(C, "restoreAt", { moment, path: [] })).rejects.toMatchObject({ code: "history-missing" });
+    await expect(operate(C, "restoreAt", { moment, path: [] })).rejects.toMatchObject({
+      code: "history-missing",
+    });
   });
 
   test("positions ascend when a repair sets the time back", async () => {
@@ -191,7 +240,10 @@ function feedCases(consensus: Consensus, recover: Recover): void {
 
   test("a position of another store is an error", async () => {
     const { start, read, buyEach } = createHistoryLab(consensus);
-    const [one, other] = [await start(A, { ...SHOP, peers: [] }), await start(D, { ...SHOP, peers: [] })];
+    const [one, other] = [
+      await start(A, { ...SHOP, peers: [] }),
+      await start(D, { ...SHOP, peers: [] }),
+    ];
     for (const node of [other, one, other]) await buyEach(node, [1]);
     const [, { position }] = await read(one, 2);
     await expect(read(other, 1, position)).rejects.toMatchObject({ code: "history-missing" });
@@ -221,11 +273,25 @@ function goingBackCases(consensus: Consensus): void {
   test("the history lists what each call has written to a path", async () => {
     const { startAll, done, operate, clock } = createHistoryLab(consensus);
     const [a]: any[] = await startAll(SHOP);
-    await done(Promise.all([a.actions.use(7, 2), a.actions.buy(1), a.actions.use(8, 5), a.actions.use(7, 3)]));
+    await done(
+      Promise.all([
+        a.actions.use(7, 2),
+        a.actions.buy(1),
+        a.actions.use(8, 5),
+        a.actions.use(7, 3),
+      ]),
+    );
     await clock.advance(100);
-    const list = (args: object) => operate(B, "history", { since: { timeMs: 0 }, path: [], limit: 100, ...args });
+    const list = (args: object) =>
+      operate(B, "history", { since: { timeMs: 0 }, path: [], limit: 100, ...args });
     const { changes, startMs } = await list({ path: ["tenants", "7"] });
-    expect([startMs, changes.map(({ args }: any) => args)]).toEqual([null, [[7, 2], [7, 3]]]);
+    expect([startMs, changes.map(({ args }: any) => args)]).toEqual([
+      null,
+      [
+        [7, 2],
+        [7, 3],
+      ],
+    ]);
     expect(changes[1].writes).toEqual(
       expect.arrayContaining([
         { path: ["tenants", "7", "usage"], kind: "set", before: 2, value: 5 },
@@ -249,7 +315,9 @@ function goingBackCases(consensus: Consensus): void {
     await done(a.actions.use(7, 2));
     const moment = { timeMs: Math.ceil(clock.now()) };
     await clock.advance(10);
-    await done(Promise.all([a.actions.use(7, 1_000), a.actions.use(8, 1), a.actions.buyLater(1, MINUTE)]));
+    await done(
+      Promise.all([a.actions.use(7, 1_000), a.actions.use(8, 1), a.actions.buyLater(1, MINUTE)]),
+    );
     const heard: string[] = [];
     a.onChange(({ kind }: any) => kind === "gap" && heard.push(kind), { eachAction: true });
     const load = { calls: 0, isOver: false };
@@ -265,11 +333,23 @@ function goingBackCases(consensus: Consensus): void {
       tenants: new Map([[7, { usage: 2, tags: new Set(["used 2"]), log: [2] }]]),
     });
     expect([a.metrics().timers, heard.length]).toEqual([1, 3]);
-    expect((await read(a, 1, replaced))[0]).toMatchObject({ kind: "restored", path: ["tenants", "7"] });
-    await operate(C, "restoreAt", { moment: { position: replaced }, path: ["tenants", "7", "usage"] });
+    expect((await read(a, 1, replaced))[0]).toMatchObject({
+      kind: "restored",
+      path: ["tenants", "7"],
+    });
+    await operate(C, "restoreAt", {
+      moment: { position: replaced },
+      path: ["tenants", "7", "usage"],
+    });
     expect(await done(a.read((state: any) => state.tenants.get(7).usage))).toBe(1_002);
-    for (const path of [["tenants", "9"], ["tenants", "8", "usage"], ["soup", "x"]])
-      await expect(operate(A, "restoreAt", { moment, path })).rejects.toMatchObject({ code: "invalid-option" });
+    for (const path of [
+      ["tenants", "9"],
+      ["tenants", "8", "usage"],
+      ["soup", "x"],
+    ])
+      await expect(operate(A, "restoreAt", { moment, path })).rejects.toMatchObject({
+        code: "invalid-option",
+      });
   });
 
   test("the whole state goes back with its timers, and no retry repeats an undone call", async () => {
@@ -293,8 +373,12 @@ function goingBackCases(consensus: Consensus): void {
     await buyEach(a, [3]);
     const all = await read(a, 5);
     expect(all.map(textOf)).toEqual(["created", "buy 1", "buy 2", "migrated", "buy 3"]);
-    const valueAt = async ({ position }: Change) => (await operate(B, "getAt", { moment: { position }, path: [], limit: 9 })).value;
-    expect([await valueAt(all[1]), await valueAt(all[3])]).toEqual([{ soup: 9 }, { stock: { soup: 7 } }]);
+    const valueAt = async ({ position }: Change) =>
+      (await operate(B, "getAt", { moment: { position }, path: [], limit: 9 })).value;
+    expect([await valueAt(all[1]), await valueAt(all[3])]).toEqual([
+      { soup: 9 },
+      { stock: { soup: 7 } },
+    ]);
     await operate(B, "restoreAt", { moment: { position: all[1].position }, path: [] });
     expect(await done(a.read((state: any) => state))).toEqual({ stock: { soup: 9 } });
   });
@@ -305,19 +389,32 @@ function goingBackCases(consensus: Consensus): void {
     const [a] = await startAll({ history: true, state: { soup: 10, rice: 5 } });
     await buyEach(a, [2]);
     const [, old, later] = await read(a, 3);
-    const { value } = await operate(B, "getAt", { moment: { position: later.position }, path: [], limit: 9 });
+    const { value } = await operate(B, "getAt", {
+      moment: { position: later.position },
+      path: [],
+      limit: 9,
+    });
     await operate(B, "restoreAt", { moment: { position: old.position }, path: [] });
-    expect([value, await done(a.read((state: any) => state))]).toEqual([{ soup: 7, rice: 5 }, { soup: 9, rice: 5 }]);
+    expect([value, await done(a.read((state: any) => state))]).toEqual([
+      { soup: 7, rice: 5 },
+      { soup: 9, rice: 5 },
+    ]);
   });
 }
 
 function continuousCases(consensus: Consensus): void {
   test("the loss of all disks loses only the last seconds, and readers continue across it", async () => {
-    const { startAll, done, read, buyEach, clock, loseAllDisks, operate } = createHistoryLab(consensus);
+    const { startAll, done, read, buyEach, clock, loseAllDisks, operate } =
+      createHistoryLab(consensus);
     const [a]: any[] = await startAll(BACKED_UP);
     await buyEach(a, [1]);
     await clock.advance(5_000);
-    await done(Promise.all([withIdempotencyKey<any>(a, "order").actions.buy(2), a.actions.buyLater(3, MINUTE)]));
+    await done(
+      Promise.all([
+        withIdempotencyKey<any>(a, "order").actions.buy(2),
+        a.actions.buyLater(3, MINUTE),
+      ]),
+    );
     await clock.advance(1_500);
     const before = await read(a, 4);
     await loseAllDisks();
@@ -328,11 +425,14 @@ function continuousCases(consensus: Consensus): void {
     expect(notice).toMatchObject({ kind: "restored", to: before[3].position, path: [] });
     expect(await read(b, 5)).toEqual([...before, notice]);
     const moment = { position: before[1].position };
-    expect(await operate(B, "getAt", { moment, path: ["soup"], limit: 1 })).toMatchObject({ value: 999 });
+    expect(await operate(B, "getAt", { moment, path: ["soup"], limit: 1 })).toMatchObject({
+      value: 999,
+    });
   });
 
   test("a location that fails blocks no call, shows its lag, and later gets all that it has missed", async () => {
-    const { startAll, start, done, read, buyEach, clock, shared, loseAllDisks } = createHistoryLab(consensus);
+    const { startAll, start, done, read, buyEach, clock, shared, loseAllDisks } =
+      createHistoryLab(consensus);
     const options = { ...BACKED_UP, log: SMALL_LOG };
     const [a] = await startAll(options);
     await done(a.transferLeadership(A));
@@ -351,10 +451,19 @@ function continuousCases(consensus: Consensus): void {
     await buyEach(nodes[0], [4]);
     shared.onOperation = () => {};
     await clock.advance(MINUTE);
-    expect(nodes.map((node) => [node.metrics().backupLagMs, node.explain()])).toEqual(nodes.map(() => [0, []]));
+    expect(nodes.map((node) => [node.metrics().backupLagMs, node.explain()])).toEqual(
+      nodes.map(() => [0, []]),
+    );
     await loseAllDisks();
     const restored = await start(A, { ...options, peers: [] });
-    expect((await read(restored, 6)).map(textOf)).toEqual(["created", "buy 1", "buy 2", "buy 3", "buy 4", "restored"]);
+    expect((await read(restored, 6)).map(textOf)).toEqual([
+      "created",
+      "buy 1",
+      "buy 2",
+      "buy 3",
+      "buy 4",
+      "restored",
+    ]);
   });
 
   test("a stop gives its last calls to the location, also those after a migration", async () => {
@@ -368,7 +477,11 @@ function continuousCases(consensus: Consensus): void {
     await buyEach(migrated, [3]);
     await done(migrated.stop());
     disks.set(D, diskWith(shared));
-    expect(await done((await start(D, { ...options, ...second })).read((state: any) => state.stock.soup))).toBe(4);
+    expect(
+      await done(
+        (await start(D, { ...options, ...second })).read((state: any) => state.stock.soup),
+      ),
+    ).toBe(4);
   });
 
   test("with a directory for each node, the last leader's is restored", async () => {
@@ -382,13 +495,16 @@ function continuousCases(consensus: Consensus): void {
     }
     for (const address of PEERS) await kill(address);
     expect(await disks.get(B)!.list("/own")).toContainEqual(expect.stringMatching(/\.backup$/));
-    expect(await done((await startAll({ ...options, directory: "/new" }))[1].read(soupOf))).toBe(997);
+    expect(await done((await startAll({ ...options, directory: "/new" }))[1].read(soupOf))).toBe(
+      997,
+    );
   });
 }
 
 function limitCases(consensus: Consensus): void {
   test("the window can be restored, what is older is deleted, and an idle reader still resumes", async () => {
-    const { start, done, read, buyEach, clock, operate, filesOn, shared, disks } = createHistoryLab(consensus);
+    const { start, done, read, buyEach, clock, operate, filesOn, shared, disks } =
+      createHistoryLab(consensus);
     const options = { ...BACKED_UP, peers: [], log: QUIET_LOG, history: { keepMs: MINUTE } };
     let node = await start(A, options);
     const times: number[] = [];
@@ -398,7 +514,8 @@ function limitCases(consensus: Consensus): void {
       await clock.advance(15_000);
     }
     node = await start(A, options);
-    const soupAt = async (timeMs: number) => (await operate(A, "getAt", { moment: { timeMs }, path: ["soup"], limit: 1 })).value;
+    const soupAt = async (timeMs: number) =>
+      (await operate(A, "getAt", { moment: { timeMs }, path: ["soup"], limit: 1 })).value;
     expect([await soupAt(times[8]!), await soupAt(times[10]!)]).toEqual([991, 989]);
     await expect(soupAt(times[3]!)).rejects.toMatchObject({ code: "history-missing" });
     const [first] = await read(node, 1);
@@ -411,7 +528,7 @@ function limitCases(consensus: Consensus): void {
     await expect(read(node, 1, first.position)).rejects.toMatchObject({ code: "history-missing" });
     // One state is left, and one file without records.
     for (const names of [await filesOn(A), await shared.list(`${TO}/history`)])
-      expect(names.map((name) => name.split(".")[1]).sort()).toEqual(["calls", "state"]);
+      expect(names.map((name) => name.split(".")[1]!).sort()).toEqual(["calls", "state"]);
     const [summary] = await filesOn(A);
     expect((await readFile(disks.get(A)!, `/data/history/${summary}`)).length).toBeLessThan(80);
     await buyEach(node, [2]);
@@ -421,31 +538,46 @@ function limitCases(consensus: Consensus): void {
   test("a node keeps maxBytes, and reads older changes from the location of the backups", async () => {
     const { start, done, read, clock, filesOn, disks } = createHistoryLab(consensus);
     const random = seededRandom("padding");
-    const noise = Buffer.from(Array.from({ length: 600_000 }, () => 256 * random.next())).toString("base64");
+    const noise = Buffer.from(Array.from({ length: 600_000 }, () => 256 * random.next())).toString(
+      "base64",
+    );
     const options = { ...BACKED_UP, peers: [], history: { maxBytes: 5_000_000 } };
     const node: any = await start(A, options);
     await done(node.actions.buy(1));
     for (let count = 0; count < 24; count++) {
-      await done(node.actions.pad(noise.slice(count * 20_000) + noise.slice(0, count * 20_000).toUpperCase()));
+      await done(
+        node.actions.pad(
+          noise.slice(count * 20_000) + noise.slice(0, count * 20_000).toUpperCase(),
+        ),
+      );
       await clock.advance(500);
     }
     await clock.advance(15_000);
     let bytes = 0;
-    for (const name of await filesOn(A)) bytes += (await readFile(disks.get(A)!, `/data/history/${name}`)).length;
+    for (const name of await filesOn(A))
+      bytes += (await readFile(disks.get(A)!, `/data/history/${name}`)).length;
     expect(bytes).toBeLessThanOrEqual(5_000_000);
     expect(node.metrics().historyBytes).toBe(bytes);
-    expect((await read(node, 26)).map(({ action }) => action)).toEqual([undefined, "buy", ...Array(24).fill("pad")]);
+    expect((await read(node, 26)).map(({ action }) => action)).toEqual([
+      undefined,
+      "buy",
+      ...Array(24).fill("pad"),
+    ]);
   });
 
   test("a disk that refuses the history stops no call and no snapshot, and is reported", async () => {
     const { start, buyEach, clock, disks, warnings } = createHistoryLab(consensus);
     disks.get(A)!.onOperation = ({ path, operation }) => {
-      if (path.includes("/history/") && operation === "write") throw new FileSystemError("no-space", path, "it is full");
+      if (path.includes("/history/") && operation === "write")
+        throw new FileSystemError("no-space", path, "it is full");
     };
     const node = await start(A, { ...SHOP, peers: [] });
     await buyEach(node, [1, 2]);
     await clock.advance(5_000);
-    expect([node.explain().join(), node.metrics().snapshotsTaken > 0]).toEqual([expect.stringContaining("it is full"), true]);
+    expect([node.explain().join(), node.metrics().snapshotsTaken > 0]).toEqual([
+      expect.stringContaining("it is full"),
+      true,
+    ]);
     expect(warnings("QUORATE_HISTORY_FAILED")).toHaveLength(1);
     disks.get(A)!.onOperation = () => {};
     await clock.advance(15_000);

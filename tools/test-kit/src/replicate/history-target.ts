@@ -6,7 +6,12 @@
 import { deepStrictEqual, ok } from "node:assert/strict";
 import { ReplicationError } from "@quorate/replication";
 import type { Consensus } from "@quorate/replication/member";
-import { connect, type Replicated, type ReplicatedClient, subscribe } from "@quorate/replication/replicate";
+import {
+  connect,
+  type Replicated,
+  type ReplicatedClient,
+  subscribe,
+} from "@quorate/replication/replicate";
 import { callOperation, replicateWith } from "@quorate/replication/replicate/internal";
 import { pause, pick } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
@@ -52,7 +57,10 @@ class HistoryRun implements SwarmRun<Instance> {
   readonly #context: SwarmContext<Instance>;
   readonly #consensus: Consensus;
   readonly #location = new MemoryFileSystem();
-  readonly #plan: Record<"migrates" | "hasBackups" | "losesDisks" | "expires" | "restores" | "pads", boolean>;
+  readonly #plan: Record<
+    "migrates" | "hasBackups" | "losesDisks" | "expires" | "restores" | "pads",
+    boolean
+  >;
   /** What each iteration of `changes` has yielded. */
   readonly #stretches: { readonly after: string; readonly seen: AccountChange[] }[] = [];
   /** The IDs that each listener has had between two gaps. */
@@ -123,8 +131,16 @@ class HistoryRun implements SwarmRun<Instance> {
     for (const startMs = world.clock.now(); ;) {
       await world.sleep(300);
       const passedMs = world.clock.now() - startMs;
-      const isBackedUp = (await this.#location.list(TO).catch(() => [])).some((name) => name.endsWith(".backup"));
-      if (this.#plan.losesDisks && passedMs >= lossAtMs! && isBackedUp && this.#disks === 0 && !this.#context.core) {
+      const isBackedUp = (await this.#location.list(TO).catch(() => [])).some((name) =>
+        name.endsWith(".backup"),
+      );
+      if (
+        this.#plan.losesDisks &&
+        passedMs >= lossAtMs! &&
+        isBackedUp &&
+        this.#disks === 0 &&
+        !this.#context.core
+      ) {
         this.#disks++;
         for (const node of nodes) {
           node.kill();
@@ -177,12 +193,20 @@ class HistoryRun implements SwarmRun<Instance> {
     const byId = Map.groupBy(bookings, ({ id }) => id);
     for (const [id, { sums, disks }] of this.#acknowledged) {
       if (byId.has(id) || (isComplete && disks === this.#disks))
-        deepStrictEqual(byId.get(id)?.map(({ after }) => after), [sums], `the call ${id}`);
+        deepStrictEqual(
+          byId.get(id)?.map(({ after }) => after),
+          [sums],
+          `the call ${id}`,
+        );
     }
     const ids = `,${bookings.map(({ id }) => id).join()},`;
     for (const heard of isComplete && this.#disks === 0 ? this.#heard : [])
-      ok(heard.length === 0 || ids.includes(`,${heard.join()},`), `a listener has heard ${heard.join()}`);
-    for (const { kind } of all) if (kind === "migrated" || kind === "restored") this.#context.cover(kind);
+      ok(
+        heard.length === 0 || ids.includes(`,${heard.join()},`),
+        `a listener has heard ${heard.join()}`,
+      );
+    for (const { kind } of all)
+      if (kind === "migrated" || kind === "restored") this.#context.cover(kind);
     this.#context.cover("lost disks", this.#disks);
   }
 
@@ -206,13 +230,16 @@ class HistoryRun implements SwarmRun<Instance> {
   }
 
   #tolerate(error: unknown): undefined {
-    const { code } = error as ReplicationError;
+    const { code } = error as { code?: string };
     if (code === "history-missing") {
       ok(this.#mayLackHistory, error as Error);
       this.#context.cover("missing history");
     } else if (code === "invalid-option" || code === "failed") throw error;
     else if (!(error instanceof ReplicationError || error instanceof TransportError))
-      ok(["RangeError", "OperatorError", "AbortError"].includes((error as Error).name), error as Error);
+      ok(
+        ["RangeError", "OperatorError", "AbortError"].includes((error as Error).name),
+        error as Error,
+      );
   }
 
   #anySeen({ random }: NodeEnvironment): AccountChange | undefined {
@@ -226,17 +253,24 @@ class HistoryRun implements SwarmRun<Instance> {
     const { world } = this.#context;
     let heard: number[] = [];
     let last: Booking | undefined;
-    (source as Node).onChange((event) => {
-      if (event.kind === "gap") this.#heard.push((heard = []));
-      else if (event.action === "book") heard.push(event.args[1]);
-    }, { eachAction: true });
+    (source as Node).onChange(
+      (event) => {
+        if (event.kind === "gap") this.#heard.push((heard = []));
+        else if (event.action === "book") heard.push(event.args[1]);
+      },
+      { eachAction: true },
+    );
     subscribe(source as Node, TOPIC, (update) => {
       const booking = update.kind === "event" ? update.event : undefined;
       if (booking && last && JSON.stringify(booking.before) !== JSON.stringify(last.after))
         world.fail(new Error(`a subscriber has missed an event before ${booking.id}`));
       last = booking;
     });
-    for (let own: string | undefined; !this.#context.core; await pause(clock, 1_500 * random.next())) {
+    for (
+      let own: string | undefined;
+      !this.#context.core;
+      await pause(clock, 1_500 * random.next())
+    ) {
       const after = pick(random, [own, own, this.#anySeen(environment)?.position, "now"]);
       const seen: AccountChange[] = [];
       const length = pick(random, [1, 10, 100]);
@@ -244,7 +278,11 @@ class HistoryRun implements SwarmRun<Instance> {
       const timer = clock.setTimer(3_000, () => stop.abort());
       try {
         for await (const change of source.changes({ after, signal: stop.signal })) {
-          if (seen.length === 0) this.#stretches.push({ after: after === undefined || after === "now" ? change.position : after, seen });
+          if (seen.length === 0)
+            this.#stretches.push({
+              after: after === undefined || after === "now" ? change.position : after,
+              seen,
+            });
           seen.push(change);
           own = change.position;
           if (seen.length === length) break;
@@ -271,12 +309,28 @@ class HistoryRun implements SwarmRun<Instance> {
       const timer = clock.setTimer(6_000, () => stop.abort());
       const options = { signal: stop.signal };
       try {
-        const { value } = await callOperation(transport, node, "getAt", { moment, path: ["sums"], limit: 10 }, options);
-        deepStrictEqual(value, booking[moment.isBefore ? "before" : "after"], JSON.stringify(moment));
+        const { value } = await callOperation(
+          transport,
+          node,
+          "getAt",
+          { moment, path: ["sums"], limit: 10 },
+          options,
+        );
+        deepStrictEqual(
+          value,
+          booking[moment.isBefore ? "before" : "after"],
+          JSON.stringify(moment),
+        );
         context.cover("earlier states");
         const path = pick(random, [[], ["sums", pick(random, ACCOUNTS)]]);
         if (this.#plan.restores && !context.core && random.next() < 0.4)
-          await callOperation(transport, node, "restoreAt", { moment: { position: change.position }, path }, options);
+          await callOperation(
+            transport,
+            node,
+            "restoreAt",
+            { moment: { position: change.position }, path },
+            options,
+          );
       } catch (error) {
         this.#tolerate(error);
       }
@@ -292,10 +346,16 @@ class HistoryRun implements SwarmRun<Instance> {
     const addressed = { ...withAddresses(transport), start: async () => {}, stop: async () => {} };
     await transport.start();
     const options = { nodes: context.swarm.names.map(addressOf), timeoutMs: 4_000 };
-    const attempt = () => connect<Accounts>(options, { clock, random, createTransport: () => addressed }).catch(tolerate);
+    const attempt = () =>
+      connect<Accounts>(options, { clock, random, createTransport: () => addressed }).catch(
+        tolerate,
+      );
     let client = await attempt();
     while (!client) client = await attempt();
-    const pending: Promise<unknown>[] = [this.#follow(client, environment), this.#operate(addressed, environment)];
+    const pending: Promise<unknown>[] = [
+      this.#follow(client, environment),
+      this.#operate(addressed, environment),
+    ];
     for (const work of pending) work.catch((error: unknown) => context.world.fail(error));
     while (!context.core) {
       if (random.next() < 0.7) await pause(clock, 300 * random.next());
@@ -304,7 +364,9 @@ class HistoryRun implements SwarmRun<Instance> {
       const call =
         random.next() < 0.1
           ? client.actions.bookLater(account, id)
-          : client.actions.book(account, id, padding).then((sums) => this.#acknowledged.set(id, { sums, disks }));
+          : client.actions
+              .book(account, id, padding)
+              .then((sums) => this.#acknowledged.set(id, { sums, disks }));
       pending.push(call.then(() => context.operations++, tolerate));
     }
     await Promise.all(pending);
@@ -315,7 +377,14 @@ class HistoryRun implements SwarmRun<Instance> {
 export function historyTarget(name: string, consensus: Consensus): SimulationTarget {
   return swarmTarget<Instance>({
     name,
-    coverage: ["stretches", "earlier states", "restored", "migrated", "lost disks", "missing history"],
+    coverage: [
+      "stretches",
+      "earlier states",
+      "restored",
+      "migrated",
+      "lost disks",
+      "missing history",
+    ],
     clusterSizes: [3, 3, 3, 5],
     durationMs: DURATION_MS,
     faults: ["crash", "kill", "pause", "partition", "clog", "slow", "leader-cut-off"],

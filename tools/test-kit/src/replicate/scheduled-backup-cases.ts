@@ -67,9 +67,11 @@ export function scheduledBackupCases(consensus: Consensus): void {
     };
     await done(nodes[0].actions.buy(1));
     await clock.advance(3 * INTERVAL_MS);
-    expect(problemsOf(nodes)).toBe("the backup to /backups failed: the disk is full");
+    expect(problemsOf(nodes)).toBe(
+      "the backup to /backups failed: the disk is full\nthe history in /backups/history cannot be kept: the disk is full",
+    );
     expect(sumOf(nodes, "failedBackups")).toBeGreaterThan(1);
-    expect(warnings("QUORATE_BACKUP_FAILED")).toHaveLength(1);
+    expect(warnings("QUORATE_BACKUP_FAILED")).toHaveLength(2);
     expect(await soups()).toEqual([999]);
     shared.onOperation = () => {};
     await clock.advance(2 * INTERVAL_MS);

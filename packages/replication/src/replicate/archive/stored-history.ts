@@ -157,7 +157,10 @@ export class StoredHistory {
     const { log } = this.#parts;
     const { clusterId = "" } = log.status();
     const { storeId = clusterId } = log.machine.lineage;
-    return this.#origins.getOrInsertComputed(`${storeId} ${clusterId}`, () => ({ store: digest(storeId), cluster: digest(clusterId) }));
+    return this.#origins.getOrInsertComputed(`${storeId} ${clusterId}`, () => ({
+      store: digest(storeId),
+      cluster: digest(clusterId),
+    }));
   }
 
   #isLeader(): boolean {

@@ -106,6 +106,6 @@ function linksTo<File extends HistoryFile>(
       links.push({ file, to });
       ({ from: to, cluster } = file);
     } else if (unseen.length > 0) ({ to } = unseen.at(-1)!);
-    else return links.reverse();
+    else return links.toReversed();
   }
 }

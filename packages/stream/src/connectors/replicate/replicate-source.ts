@@ -45,14 +45,23 @@ export function replicateSource<Change extends { readonly position: string }>(
   /** The notice with which a start at "now" began. A restart before the first checkpoint repeats it. */
   let first: Change | undefined;
 
-  async function* batches({ subtask, positions, signal }: SourceContext): AsyncGenerator<Batch<Change>> {
+  async function* batches({
+    subtask,
+    positions,
+    signal,
+  }: SourceContext): AsyncGenerator<Batch<Change>> {
     if (subtask !== 0) return;
     let position = positions.get("") as string | null | undefined;
     const batchOf = (records: readonly Change[]): Batch<Change> => {
       const before = position ?? null;
       position = records.at(-1)?.position ?? before;
       const positionBefore = (index: number): unknown => records[index - 1]?.position ?? before;
-      return { records, position, positionBefore, needsCheckpoint: before === null && position !== null };
+      return {
+        records,
+        position,
+        positionBefore,
+        needsCheckpoint: before === null && position !== null,
+      };
     };
     yield batchOf(!position && first ? [first] : []);
     try {
