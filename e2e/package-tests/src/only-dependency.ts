@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, realpathSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { publicPackages, ROOT, type WorkspacePackage } from "@quorate/packaging/workspace";
-import { API, type Project } from "typescript/sync";
+import { API, type Project, type Snapshot } from "typescript/sync";
 import { run } from "./command.ts";
 import { exportResults } from "./export-results.ts";
 
@@ -51,22 +51,22 @@ export class PackageStore {
   }
 }
 
-/** Returns a program that exports the results of an entry point. See `exportResults`. */
-export function programFor(
-  app: string,
-  importPath: string,
-  isWanted: (name: string) => boolean,
-): string {
-  const header = `import * as entry from "${importPath}";`;
-  return compile(app, header, ({ checker }, file) => {
-    const entry = checker.getTypeAtPosition(file, header.indexOf("entry"))!;
-    return header + exportResults(entry, checker, isWanted);
-  });
-}
+/** Compiles programs in the apps of a store. It parses the declarations that they share once. */
+export class AppCompiler implements Disposable {
+  readonly #api = new API();
+  #last: { readonly config: string; readonly snapshot: Snapshot } | undefined;
 
-/** Returns the compiler's errors in a program, and in the declarations that it imports. */
-export function compileErrors(app: string, code: string): readonly string[] {
-  return compile(app, code, ({ program }, main) => {
+  /** Returns a program that exports the results of an entry point. See `exportResults`. */
+  programFor(app: string, importPath: string, isWanted: (name: string) => boolean): string {
+    const header = `import * as entry from "${importPath}";`;
+    const { checker } = this.#compile(app, header);
+    const entry = checker.getTypeAtPosition(mainOf(app), header.indexOf("entry"))!;
+    return header + exportResults(entry, checker, isWanted);
+  }
+
+  /** Returns the compiler's errors in a program, and in the declarations that it imports. */
+  errorsOf(app: string, code: string): readonly string[] {
+    const { program } = this.#compile(app, code);
     // Checking the types of JavaScript and Node.js would take most of the time.
     const files = program
       .getSourceFileNames()
@@ -74,24 +74,36 @@ export function compileErrors(app: string, code: string): readonly string[] {
     return [
       ...program.getProgramDiagnostics(),
       ...files.flatMap((file) => program.getSemanticDiagnostics(file)),
-      ...program.getDeclarationDiagnostics(main),
+      ...program.getDeclarationDiagnostics(mainOf(app)),
     ].map(
-      ({ fileName = main, code: number, text }) =>
+      ({ fileName = mainOf(app), code: number, text }) =>
         `${relative(app, fileName)} TS${number}: ${text}`,
     );
-  });
+  }
+
+  [Symbol.dispose](): void {
+    this.#api.close();
+  }
+
+  #compile(app: string, code: string): Project {
+    const config = join(app, "tsconfig.json");
+    writeFileSync(mainOf(app), code);
+    const previous = this.#last;
+    const snapshot =
+      previous?.config === config
+        ? previous.snapshot.update({
+            fileNotifications: { changed: [mainOf(app)] },
+            ensurePrograms: true,
+          })
+        : this.#api.createSnapshot({ openProjects: [config] });
+    previous?.snapshot.dispose();
+    this.#last = { config, snapshot };
+    return snapshot.getConfiguredProject(config)!;
+  }
 }
 
-function compile<T>(app: string, code: string, use: (project: Project, file: string) => T): T {
-  const file = join(app, "main.ts");
-  const config = join(app, "tsconfig.json");
-  writeFileSync(file, code);
-  const api = new API({ cwd: app });
-  try {
-    return use(api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config)!, file);
-  } finally {
-    api.close();
-  }
+function mainOf(app: string): string {
+  return join(app, "main.ts");
 }
 
 function hasTypes(path: string): boolean {

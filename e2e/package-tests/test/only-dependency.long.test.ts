@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { documentedEntryPoints } from "@quorate/packaging/entry-points";
 import { publicPackages } from "@quorate/packaging/workspace";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { compileErrors, PackageStore, programFor } from "../src/only-dependency.ts";
+import { AppCompiler, PackageStore } from "../src/only-dependency.ts";
 
 const PACKAGES = [
   "consistent-hashing",
@@ -76,7 +76,11 @@ const OMITTED = new Set([
 
 const scratch = realpathSync(mkdtempSync(join(tmpdir(), "quorate-only-dependency-")));
 const store = new PackageStore(scratch);
-afterAll(() => rmSync(scratch, { recursive: true }));
+const compiler = new AppCompiler();
+afterAll(() => {
+  compiler[Symbol.dispose]();
+  rmSync(scratch, { recursive: true });
+});
 
 describe.each(publicPackages().filter(({ name }) => PACKAGES.includes(name)))(
   "an app whose only dependency is $name",
@@ -91,10 +95,10 @@ describe.each(publicPackages().filter(({ name }) => PACKAGES.includes(name)))(
       (importPath) => {
         const isWanted = (path) =>
           documented.includes(`${importPath} ${path.split(".")[0]}`) && !OMITTED.has(path);
-        const program = programFor(app, importPath, isWanted);
+        const program = compiler.programFor(app, importPath, isWanted);
         expect(program).toContain("export const");
         const missingPeer = `Cannot find module '${PEERS[importPath]}`;
-        const errors = compileErrors(app, program).filter((error) => !error.includes(missingPeer));
+        const errors = compiler.errorsOf(app, program).filter((error) => !error.includes(missingPeer));
         expect(errors).toEqual([]);
       },
     );
@@ -114,7 +118,11 @@ describe.each(publicPackages().filter(({ name }) => PACKAGES.includes(name)))(
         export const client = await connect<typeof counter>(options);
         export const { actions, queries } = client;
         export const results = [node.actions, node.status(), node.metrics(), client.metrics()] as const;`;
-      expect(compileErrors(app, program)).toEqual([]);
+      expect(compiler.errorsOf(app, program)).toEqual([]);
+      // The compiler is shared, so this shows that it does not check an earlier program.
+      expect(compiler.errorsOf(app, `${program} node.actions.add("1");`)).toEqual([
+        expect.stringContaining("main.ts TS2345"),
+      ]);
     });
   },
 );
