@@ -61,8 +61,8 @@ export function planTargets(
   return (targets.length > 0 ? targets : targetFiles(packages).map(targetName))
     .map((name) => {
       const count = SEED_TABLE[name] ?? DEFAULT_SEEDS;
-      const continuesAt = freshSeed === undefined ? RARE_SEEDS[name] : undefined;
-      const seeds = { firstSeed, count, maxCount: count * COVERAGE_FACTOR, continuesAt };
+      const rareSeeds = freshSeed === undefined ? RARE_SEEDS[name] : undefined;
+      const seeds = { firstSeed, count, maxCount: count * COVERAGE_FACTOR, rareSeeds };
       return { name, file: targetFile(packages, name), seeds };
     })
     .toSorted((a, b) => order.indexOf(a.name) - order.indexOf(b.name));
@@ -104,7 +104,7 @@ async function runTarget({ name, file, seeds }: TargetPlan): Promise<TargetRepor
   }
 }
 
-function coverageReport({ seeds, reached, cpuSeconds }: Passed): TargetReport {
+function coverageReport({ seeds, reached, rareSeeds, cpuSeconds }: Passed): TargetReport {
   const cost = `${String(seeds).padStart(5)} seeds ${cpuSeconds.toFixed(1).padStart(6)} CPU s`;
   const reachedBy = (count: number): string =>
     Object.keys(reached)
@@ -112,5 +112,10 @@ function coverageReport({ seeds, reached, cpuSeconds }: Passed): TargetReport {
       .join("; ");
   if (reachedBy(0)) return { status: "FAILED", text: `${cost}, never reached: ${reachedBy(0)}` };
   const rare = seeds > 1 && reachedBy(1);
-  return { status: "ok", text: rare ? `${cost}, reached by one seed: ${rare}` : cost };
+  const parts = [
+    cost,
+    rareSeeds.length > 0 && `rare seeds: [${rareSeeds.join(", ")}]`,
+    rare && `reached by one seed: ${rare}`,
+  ];
+  return { status: "ok", text: parts.filter(Boolean).join(", ") };
 }

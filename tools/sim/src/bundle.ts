@@ -11,6 +11,17 @@ const REQUIRE =
   'import { createRequire as requireFrom } from "node:module"; const require = requireFrom(import.meta.url);';
 
 /**
+ * The Node.js flags for a bundle. Simulations allocate many short-lived objects and buffers, and run
+ * on every core, so they trade memory for fewer garbage collections, which get no extra threads.
+ */
+export const BUNDLE_FLAGS: readonly string[] = [
+  "--no-warnings",
+  "--min-semi-space-size=64",
+  "--initial-old-space-size=512",
+  "--single-threaded-gc",
+];
+
+/**
  * Bundles the lines of a main module with the sources that they import, and passes the temporary
  * file to `use`. The bundle starts faster than the sources.
  *

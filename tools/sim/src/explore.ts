@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { parsed, UsageError } from "@quorate/command-line";
-import { withBundle } from "./bundle.ts";
+import { BUNDLE_FLAGS, withBundle } from "./bundle.ts";
 import { exposePrivateFields } from "./expose-private-fields.ts";
 import { loadMutants } from "./mutants/mutant-files.ts";
 import type { Mutant } from "./mutants/mutant.ts";
@@ -67,7 +67,7 @@ async function findMutant(packages: string, text: string): Promise<Mutant> {
 
 async function run(program: string, print: (line: string) => void): Promise<boolean> {
   await writeFile(program, exposePrivateFields(await readFile(program, "utf8")));
-  const child = fork(program, { execArgv: ["--no-warnings"] });
+  const child = fork(program, { execArgv: [...BUNDLE_FLAGS] });
   child.on("message", print);
   await once(child, "close");
   return child.exitCode === 0;

@@ -1,7 +1,7 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import { withBundle } from "./bundle.ts";
+import { BUNDLE_FLAGS, withBundle } from "./bundle.ts";
 import type { Mutant } from "./mutants/mutant.ts";
 import type { Passed, SeedMessage, SeedRange } from "./seed-process.ts";
 import { REPOSITORY } from "./target-files.ts";
@@ -50,7 +50,7 @@ async function supervise(
     // Only the reason for a failure is reported, so a target need not shorten its schedule.
     env: { ...process.env, QUORATE_REASON_ONLY: "1" },
     signal,
-    execArgv: ["--no-warnings"],
+    execArgv: [...BUNDLE_FLAGS],
     stdio: ["ignore", "ignore", "pipe", "ipc"],
   });
   let seed: number | undefined;

@@ -6,8 +6,8 @@ export interface SeedRange {
   readonly count: number;
   /** Continues up to this many seeds while a declared situation is unreached. @default count */
   readonly maxCount?: number;
-  /** The number of the seed, from 1, with which it continues. Those before it come last. */
-  readonly continuesAt?: number | undefined;
+  /** The seeds beyond `count` to try first, numbered from 1. */
+  readonly rareSeeds?: readonly number[] | undefined;
   /** Starts no further seed after this much CPU time. @default no limit */
   readonly maxCpuSeconds?: number;
 }
@@ -18,6 +18,8 @@ export interface Passed {
   readonly seeds: number;
   /** For each situation that the target declares, the number of seeds that reached it. */
   readonly reached: Readonly<Record<string, number>>;
+  /** The seeds beyond `count` that reached a situation first, numbered from 1. */
+  readonly rareSeeds: readonly number[];
   readonly cpuSeconds: number;
 }
 
@@ -35,26 +37,32 @@ export function modeOf(seed: number): TargetOptions["mode"] {
 /** The main function of a bundle. Runs the seeds in its argument until one fails. */
 export async function runInChild(target: SimulationTarget): Promise<void> {
   const range = JSON.parse(process.argv[2]!) as SeedRange;
-  const {
-    firstSeed,
-    count,
-    maxCount = count,
-    continuesAt = count + 1,
-    maxCpuSeconds = Infinity,
-  } = range;
+  const { firstSeed, count, maxCpuSeconds = Infinity } = range;
   const reached = Object.fromEntries(target.coverage.map((name) => [name, 0]));
+  const rareSeeds: number[] = [];
   let seeds = 0;
-  while (seeds < (Object.values(reached).includes(0) ? maxCount : count)) {
-    const further = (seeds - count + (continuesAt - count - 1)) % (maxCount - count);
-    const seed = firstSeed + (seeds < count ? seeds : count + further);
+  for (const number of seedNumbers(range)) {
+    const missing = target.coverage.filter((name) => reached[name] === 0);
+    if (number > count && missing.length === 0) break;
+    const seed = firstSeed + number - 1;
     seeds++;
     await send({ kind: "starting", seed });
     const { failure, coverage } = await target.run(seed, { mode: modeOf(seed) });
     if (failure) return send({ kind: "failed", reason: failure.reason });
     for (const name of target.coverage) if (coverage[name]) reached[name]!++;
+    if (number > count && missing.some((name) => coverage[name])) rareSeeds.push(number);
     if (cpuSeconds() >= maxCpuSeconds) break;
   }
-  await send({ kind: "passed", seeds, reached, cpuSeconds: cpuSeconds() });
+  await send({ kind: "passed", seeds, reached, rareSeeds, cpuSeconds: cpuSeconds() });
+}
+
+/** The numbers from 1 to `maxCount`, in the order in which their seeds run. */
+function* seedNumbers({ count, maxCount = count, rareSeeds = [] }: SeedRange): Generator<number> {
+  for (let number = 1; number <= count; number++) yield number;
+  yield* rareSeeds.filter((number) => number > count && number <= maxCount);
+  for (let number = count + 1; number <= maxCount; number++) {
+    if (!rareSeeds.includes(number)) yield number;
+  }
 }
 
 function cpuSeconds(): number {

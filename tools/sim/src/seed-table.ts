@@ -83,13 +83,13 @@ export const SEED_TABLE: Readonly<Record<string, number>> = {
   tcp: 200,
 };
 
-/** The fixed seed, counted from 1, that reaches a target's rarest situation. It only saves time. */
-export const RARE_SEEDS: Readonly<Record<string, number>> = {
-  paxos: 21,
-  "raft-host": 21,
-  "cluster-raft": 22,
-  "paxos-disk-loss": 22,
-  "paxos-replicate": 33,
-  zab: 21,
-  "zab-replicate": 25,
+/** The fixed seeds, numbered from 1, that reach a target's rare situations. They only save time. */
+export const RARE_SEEDS: Readonly<Record<string, readonly number[]>> = {
+  paxos: [21],
+  "raft-host": [21],
+  "cluster-raft": [22],
+  "paxos-disk-loss": [22],
+  "paxos-replicate": [33],
+  zab: [21],
+  "zab-replicate": [25],
 };

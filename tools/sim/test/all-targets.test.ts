@@ -72,16 +72,17 @@ describe("pnpm sim all", () => {
   });
 
   it.each([
-    [7, 3],
-    [4, 8],
+    { hints: [], seeds: 7, rareSeeds: [4, 7] },
+    { hints: [7, 4], seeds: 4, rareSeeds: [7, 4] },
+    { hints: [1, 3, 9, 11], seeds: 8, rareSeeds: [4, 7] },
   ])(
-    "continues at the seventh seed, and reaches the situation of seed %i with %i seeds",
-    async (nth, seeds) => {
-      const target = writeTarget("rare", `return { coverage: { rare: Number(seed === ${nth}) } }`, [
-        "rare",
-      ]);
-      const range = { firstSeed: 1, count: 2, maxCount: 10, continuesAt: 7 };
-      expect(await runSeeds(target, range)).toMatchObject({ seeds, reached: { rare: 1 } });
+    "tries the rare seeds $hints first, and reports those that were needed",
+    async ({ hints, seeds, rareSeeds }) => {
+      const body = "return { coverage: { a: Number(seed === 4), b: Number(seed === 7) } }";
+      const target = writeTarget("rare", body, ["a", "b"]);
+      const range = { firstSeed: 1, count: 2, maxCount: 10, rareSeeds: hints };
+      const reached = { a: 1, b: 1 };
+      expect(await runSeeds(target, range)).toMatchObject({ seeds, reached, rareSeeds });
     },
   );
 

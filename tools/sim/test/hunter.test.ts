@@ -4,7 +4,7 @@ import type { Mutant } from "../src/mutants/mutant.ts";
 import type { Outcome, runSeeds } from "../src/run-seeds.ts";
 
 const MUTANT: Mutant = { bug: "b", file: "f.ts", original: "a", planted: "b" };
-const PASSED: Outcome = { kind: "passed", seeds: 1, reached: {}, cpuSeconds: 1 };
+const PASSED: Outcome = { kind: "passed", seeds: 1, reached: {}, rareSeeds: [], cpuSeconds: 1 };
 const FAILED: Outcome = { kind: "failed", seed: 7, reason: "lost" };
 const TIMEOUT: Outcome = { kind: "timeout", seed: 7, reason: "stuck" };
 

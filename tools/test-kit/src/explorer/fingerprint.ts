@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { BoundedLog, Entries, EntrySlab } from "@quorate/replication/internal";
 
 /** The fields of a `BoundedLog` come before those of its subclass. */
@@ -10,7 +10,7 @@ const LOG_FIELDS = Object.keys(new BoundedLog()).length;
  * Entries count by their contents, and not by their places in memory.
  */
 export function fingerprint(value: unknown): string {
-  return createHash("sha1").update(describe(value, new Map())).digest("base64");
+  return hash("sha1", describe(value, new Map()), "base64");
 }
 
 /** Whether this code was bundled with private fields as ordinary properties. */
