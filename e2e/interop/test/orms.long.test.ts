@@ -670,7 +670,8 @@ describe.skipIf(noPostgres)("inner transactions on PostgreSQL", () => {
         ({ stdout }) => stdout,
         (error) => `${error.message}${error.stdout}`,
       );
-    expect(await execute(join(ROOT, "node_modules/.bin/tsc"), "-p", directory)).toBe("");
+    const tsc = join(ROOT, "node_modules/.bin/tsc");
+    expect(await execute(tsc, "--checkers", "1", "-p", directory)).toBe("");
     const output = await execute(process.execPath, join(directory, "main.ts"));
     expect(output).toBe("committed\n".repeat(6));
     expect(await ids()).toHaveLength(7);

@@ -30,5 +30,6 @@ const TSCONFIG = {
 export async function checkStrictTypes(cwd: string): Promise<CommandResult> {
   await writeFile(join(cwd, "tsconfig.json"), JSON.stringify(TSCONFIG));
   const tsc = join(ROOT, "node_modules/typescript/bin/tsc");
-  return run(process.execPath, [tsc], { cwd, timeoutMs: TIMEOUT_MS });
+  // Each further checker would resolve the packages' types again.
+  return run(process.execPath, [tsc, "--checkers", "1"], { cwd, timeoutMs: TIMEOUT_MS });
 }

@@ -68,9 +68,14 @@ export async function startMachines(
 }
 
 /** Starts HDFS with a name node and three data nodes in one process. */
-export function startHdfs(): Promise<StartedServer> {
+export function startHdfs(jvmOptions: readonly string[] = []): Promise<StartedServer> {
   return startServer("hdfs", (directory, port) => ({
-    command: hadoop(join(import.meta.dirname, "peers/Hdfs.java"), directory, `${port}`),
+    command: hadoop(
+      ...jvmOptions,
+      join(import.meta.dirname, "peers/Hdfs.java"),
+      directory,
+      `${port}`,
+    ),
     ready: { says: "HDFS is up" },
   }));
 }

@@ -4,6 +4,7 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { SHORT_LIVED_JVM } from "@quorate/servers";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { bytesOf } from "./fixtures.ts";
 import { CLIENTS, hadoop, noHadoop, startHdfs, startMachines } from "./machines.ts";
@@ -32,7 +33,7 @@ describe.skipIf(noHadoop)(`third-party clients${noHadoop}`, { timeout: 300_000 }
 
   it("Hadoop's contract tests pass, except three that HDFS fails too and a rename during an append", async () => {
     const output = await run(
-      hadoop(peer("Contract.java"), `webhdfs://127.0.0.1:${machines[0].port}`),
+      hadoop(...SHORT_LIVED_JVM, peer("Contract.java"), `webhdfs://127.0.0.1:${machines[0].port}`),
     );
     console.log(output.match(/^(FAILED \w+|\d+ run.*)/gm).join("\n"));
     const knownFailures =
@@ -42,7 +43,7 @@ describe.skipIf(noHadoop)(`third-party clients${noHadoop}`, { timeout: 300_000 }
   });
 
   it("hdfs dfs has the same output and effects as with HDFS", async () => {
-    const hdfs = await startHdfs();
+    const hdfs = await startHdfs(SHORT_LIVED_JVM);
     onTestFinished(() => hdfs.stop());
     await Promise.all(
       [0, 700, 300_000].map((length) =>
@@ -81,7 +82,7 @@ describe.skipIf(noHadoop)(`third-party clients${noHadoop}`, { timeout: 300_000 }
     ];
     const runCommands = async ({ port }) => {
       const output = await run(
-        hadoop(peer("Shell.java"), `webhdfs://127.0.0.1:${port}`, ...commands),
+        hadoop(...SHORT_LIVED_JVM, peer("Shell.java"), `webhdfs://127.0.0.1:${port}`, ...commands),
       );
       expect(
         (await readFile(join(directory, "got"))).equals(

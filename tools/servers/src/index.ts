@@ -6,6 +6,7 @@
  */
 export { startEtcd, startEtcdCluster } from "./etcd.ts";
 export { freePort } from "./free-port.ts";
+export { SHORT_LIVED_JVM } from "./jvm.ts";
 export { findProgram, hasProgram, PEERS } from "./programs.ts";
 export { noMariadb, startMariadb } from "./mariadb.ts";
 export { noMysql, startMysql } from "./mysql.ts";

@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { freePort } from "./free-port.ts";
+import { SHORT_LIVED_JVM } from "./jvm.ts";
 import { hasProgram, PEERS } from "./programs.ts";
 import type { Ready } from "./server-process.ts";
 import { type StartedServer, startServer } from "./start-server.ts";
@@ -25,11 +26,7 @@ interface JavaOptions {
 
 /** Returns the JVM arguments. Kafka logs nothing, because the jars include no SLF4J binding. */
 function java({ isShort }: JavaOptions): string[] {
-  return [
-    ...(isShort ? ["-Xmx384m", "-XX:TieredStopAtLevel=1"] : ["-Xmx1g"]),
-    "-cp",
-    join(JARS, "*"),
-  ];
+  return [...(isShort ? ["-Xmx384m", ...SHORT_LIVED_JVM] : ["-Xmx1g"]), "-cp", join(JARS, "*")];
 }
 
 /** Returns the command line that runs the Kafka tool with this class name. */

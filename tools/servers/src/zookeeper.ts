@@ -2,6 +2,7 @@ import { existsSync, globSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
+import { SHORT_LIVED_JVM } from "./jvm.ts";
 import { hasProgram } from "./programs.ts";
 import { type StartedServer, startServer } from "./start-server.ts";
 
@@ -10,7 +11,7 @@ const JARS = "/usr/share/java";
 const CLASSPATH = `${JARS}/zookeeper.jar:${JARS}/slf4j-nop.jar`;
 /** Only Debian's own JDK searches here, where the library for snappy compression is. */
 const NATIVE_LIBRARIES = "/usr/lib/*/jni";
-const SMALL_JVM = ["-Xmx128m", "-XX:TieredStopAtLevel=1"];
+const SMALL_JVM = ["-Xmx128m", ...SHORT_LIVED_JVM];
 
 /** The reason why this machine cannot run Debian's ZooKeeper, or `undefined` if it can. */
 export const missingZooKeeper: string | undefined =
