@@ -98,7 +98,9 @@ describe.each(publicPackages().filter(({ name }) => PACKAGES.includes(name)))(
         const program = compiler.programFor(app, importPath, isWanted);
         expect(program).toContain("export const");
         const missingPeer = `Cannot find module '${PEERS[importPath]}`;
-        const errors = compiler.errorsOf(app, program).filter((error) => !error.includes(missingPeer));
+        const errors = compiler
+          .errorsOf(app, program)
+          .filter((error) => !error.includes(missingPeer));
         expect(errors).toEqual([]);
       },
     );
