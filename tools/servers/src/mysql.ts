@@ -5,8 +5,6 @@ import { PEERS } from "./programs.ts";
 import { type StartedServer, startServer } from "./start-server.ts";
 
 const mysqld = join(PEERS, "mysql-8.4.2", "bin", "mysqld");
-/** These apply only to the process that creates the data directory, and not to the server. */
-const FAST_INITIALIZATION = ["--innodb-doublewrite=OFF", "--innodb-flush-log-at-trx-commit=0"];
 
 /** The reason to skip MySQL tests, or `undefined` if the server is installed. */
 export const noMysql: string | undefined = existsSync(mysqld)
@@ -34,7 +32,7 @@ export function startMysql(
     ];
     const sql = join(directory, "init.sql");
     writeFileSync(sql, "create database test;");
-    const initialize = ["--initialize-insecure", `--init-file=${sql}`, ...FAST_INITIALIZATION];
+    const initialize = ["--initialize-insecure", `--init-file=${sql}`];
     execFileSync(mysqld, [...command.slice(1), ...initialize], { cwd: directory, stdio: "pipe" });
     return { command, ready: { says: "ready for connections" } };
   });
