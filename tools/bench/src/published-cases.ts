@@ -99,5 +99,5 @@ export const PUBLISHED_CASES: Readonly<Record<string, readonly PublishedCase[]>>
       peerNames: { "the in-memory engine": "in-memory engine" },
     },
   ],
-  "reference-cluster": [{ prefix: "orders over HTTP", name: "Quorate with three shards" }],
+  "reference-cluster": [{ prefix: "orders with equal work", name: "The demo, with three shards" }],
 };
