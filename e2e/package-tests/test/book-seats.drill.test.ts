@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { get } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -19,6 +19,7 @@ import { Terminal } from "../src/terminal.ts";
 import { instructionsIn } from "../src/tutorial.ts";
 
 const GUIDE = readFileSync(join(ROOT, "docs/book-seats.md"), "utf8");
+const COMMAND = join(ROOT, "packages/raft/bin/quorate-replicate.js");
 const DIFF = /^```diff\n(.+?)\n```$/ms;
 const PORT = /\b7\d{3}\b/g;
 const TIMEOUT_MS = 600_000;
@@ -78,7 +79,7 @@ async function start(cwd, args, line) {
   onTestFinished(() => end("SIGKILL"));
   onTestFailed(() => console.log(`${args.join(" ")}:\n${output}`));
   await printed(line);
-  return { child, end, printed, output: () => output };
+  return { child, end, output: () => output };
 }
 
 const startNode = (directory, ...args) => start(directory, ["node.ts", ...args], "node caught up");
@@ -199,7 +200,7 @@ describe("Book seats with replicated state", { timeout: TIMEOUT_MS }, () => {
   });
 
   it.each(["raft", "paxos"])(
-    "%s: no seat is sold twice and each hold expires once, through a crash, a new version and a restore",
+    "%s: no seat is sold twice and each hold expires once, through a crash, a new version, a restore and the loss of all disks",
     async (algorithm) => {
       const { directory, ports } = await saveListings(algorithm);
       const nodes = await Promise.all(ports.map((port) => startNode(directory, port)));
@@ -247,18 +248,21 @@ describe("Book seats with replicated state", { timeout: TIMEOUT_MS }, () => {
       const responses = await Promise.all(pending.map((seat) => webs[0].put(`${seat}/holds/a`)));
       expect(responses).toEqual(pending.map(() => HELD));
       tally.holds += pending.length;
-      nodes[0].child.kill("SIGUSR2");
-      await nodes[0].printed("backup saved");
+      const operate = async (...args) => {
+        const line = [COMMAND, "--nodes", `127.0.0.1:${ports[0]}`, "--json", ...args];
+        const ran = await run(process.execPath, line, { cwd: directory, timeoutMs: SOON.timeout });
+        expect(ran.exitCode, ran.report).toBe(0);
+        return JSON.parse(ran.stdout);
+      };
       // The restore undoes this purchase, and the browsers must notice.
       expect(await webs[1].put("Z1/holds/a/purchase")).toBe(SOLD);
       for (const browser of browsers) await expect.poll(() => browser.seats.Z1, SOON).toBe("sold");
+      const { changes } = await operate("history", "--action", "buy", "--limit", "100000");
+      await operate("restore", "--before", changes.at(-1).position, "--yes");
+      await expect.poll(async () => (await operate("status")).history.backupLagMs, SOON).toBe(0);
       await Promise.all(nodes.map((node) => node.end("SIGKILL")));
       await rm(join(directory, "data"), { recursive: true });
-      const [backup] = await readdir(join(directory, "backups"));
-      await Promise.all([
-        startNode(directory, ports[0], join("backups", backup)),
-        ...ports.slice(1).map((port) => startNode(directory, port)),
-      ]);
+      await Promise.all(ports.map((port) => startNode(directory, port)));
       await expectSettled();
 
       expect(browsers[0].updates).toBeGreaterThan(tally.holds);

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { Agent, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,15 +8,12 @@ import { hasProgram } from "@quorate/servers";
 import { closeNetwork, Host, openNetwork } from "@quorate/servers/namespaces";
 import { transformSync } from "esbuild";
 import { afterAll, expect, it, onTestFinished, vi } from "vitest";
-import { withScopedNames } from "../src/code-blocks.ts";
 import { run } from "../src/command.ts";
+import { blockOf, CERTIFICATES, PROGRAM } from "./runbook-site.ts";
 
-const GUIDE = ["replication-kubernetes.md", "replication-monitoring.md"]
-  .map((page) => readFileSync(join(ROOT, "docs/reference", page), "utf8"))
-  .join("\n");
-const [PROGRAM, KUBERNETES, COMPOSE, ALERTS] = [...GUIDE.matchAll(/```.+\n([^]*?)```/g)].map(
-  ([, text]) => text,
-);
+const KUBERNETES = blockOf("kubernetes", "kind: StatefulSet");
+const COMPOSE = blockOf("kubernetes", "services:");
+const ALERTS = blockOf("monitoring", "alert:");
 const COMMAND = join(ROOT, "packages/raft/bin/quorate-replicate.js");
 const WAIT = { timeout: 60_000, interval: 100 };
 
@@ -31,7 +28,7 @@ it.for([
   [
     "tsc",
     "--ignoreConfig --noEmit --strict --skipLibCheck --module nodenext --types node main.mts",
-    withScopedNames(PROGRAM),
+    PROGRAM,
   ],
 ])("%s accepts the guide's file", async ([program, args, text], { skip }) => {
   skip(!hasProgram(program), `${program} is not installed`);
@@ -79,11 +76,28 @@ class Pods {
   running = new Map();
   /** The pods that receive traffic. */
   endpoints = new Set<string>();
+  backups = join(this.directory, "backups");
   #starts = 0;
+  #tls = {
+    QUORATE_REPLICATE_CA: join(this.directory, "ca.crt"),
+    QUORATE_REPLICATE_CERT: join(this.directory, "orders.crt"),
+    QUORATE_REPLICATE_KEY: join(this.directory, "orders.key"),
+  };
 
   constructor(readonly program: string) {
     writeFileSync(join(this.directory, "nsswitch.conf"), "hosts: files\n");
     this.#publishNames();
+  }
+
+  /** Issues the one certificate that all pods share. */
+  async certify(names: string[]) {
+    const hosts = names.map((name) => `DNS:${name}`).join();
+    const script = `${CERTIFICATES}\nissue member orders ${hosts}`;
+    const ran = await run("bash", ["-ec", script], {
+      cwd: this.directory,
+      timeoutMs: WAIT.timeout,
+    });
+    if (ran.exitCode !== 0) throw new Error(ran.report);
   }
 
   /** Publishes the pods' names only once they run, and waits until they are ready. */
@@ -92,7 +106,13 @@ class Pods {
       const files = ["hosts", "nsswitch.conf"].map((file) => join(this.directory, file));
       const host = new Host(++this.#starts, files);
       const PEERS = [0, 1, 2].map((ordinal) => `${name.slice(0, -1)}${ordinal}:7000`).join();
-      const env = { DATA: join(this.directory, name), ADVERTISE: `${name}:7000`, PEERS };
+      const env = {
+        DATA: join(this.directory, name),
+        ADVERTISE: `${name}:7000`,
+        PEERS,
+        BACKUPS: this.backups,
+        ...this.#tls,
+      };
       mkdirSync(join(env.DATA, "lost+found"), { recursive: true });
       const child = host.run(this.program, [], env, () => {});
       this.running.set(name, { host, child, exited: once(child, "close"), calls: new Set() });
@@ -134,7 +154,7 @@ class Pods {
   /** Uses one connection for as long as the pod accepts it, like a client that a Service cannot move. */
   async keepBusy(name, onResponse) {
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });
-    const url = `http://${this.running.get(name).host.address}:8080/orders?busy`;
+    const url = `http://${this.running.get(name).host.address}:8080/orders?tenant=other&id=busy&cents=1`;
     for (;;) {
       const [response] = await once(
         request(url, { method: "POST", agent }).end(),
@@ -149,7 +169,7 @@ class Pods {
   /** Runs `quorate-replicate` in a pod, and resolves to its exit code. */
   async operate(name, ...args) {
     const { host } = this.running.get(name);
-    const command = host.run(COMMAND, ["--nodes", "127.0.0.1:7000", ...args], {}, () => {});
+    const command = host.run(COMMAND, ["--nodes", `${name}:7000`, ...args], this.#tls, () => {});
     return (await once(command, "close"))[0];
   }
 
@@ -172,7 +192,7 @@ it.for(["raft", "paxos"])(
     const problem = openNetwork({ isReachable: true });
     skip(problem !== undefined, problem);
     const program = join(sources, `${algorithm}.mjs`);
-    const code = withScopedNames(PROGRAM.replace("quorate/raft", `quorate/${algorithm}`));
+    const code = PROGRAM.replace("quorate/raft", `quorate/${algorithm}`);
     writeFileSync(program, transformSync(code, { loader: "ts" }).code);
     const pods = new Pods(program);
     const placed: string[] = [];
@@ -185,16 +205,18 @@ it.for(["raft", "paxos"])(
       rmSync(pods.directory, { recursive: true });
     });
     const missingOn = async (name, orders) => {
-      const stored = new Set((await pods.call(name, "GET", "/orders")).split("\n"));
+      const stored = new Set((await pods.call(name, "GET", "/orders?tenant=acme")).split("\n"));
       return orders.filter((id) => !stored.has(id));
     };
 
     const first = ["orders-0", "orders-1", "orders-2"];
+    const copies = ["copy-0", "copy-1", "copy-2"];
+    await pods.certify([...first, "orders-3", "orders-4", ...copies]);
     await pods.start(...first);
     const clients = ["a", "b"].map(async (client) => {
       for (let count = 0; !load.signal.aborted; count++) {
         const name = [...pods.endpoints][count % pods.endpoints.size];
-        await pods.call(name, "POST", `/orders?${client}${count}`).then(
+        await pods.call(name, "POST", `/orders?tenant=acme&id=${client}${count}&cents=1`).then(
           () => placed.push(client + count),
           (error) => failures.push(error),
         );
@@ -218,7 +240,6 @@ it.for(["raft", "paxos"])(
     await pods.start("orders-3", "orders-4");
     await expect.poll(() => pods.metric(leader, "quorate_node_voters"), WAIT).toBe(5);
     const backup = join(pods.directory, "orders.backup");
-    const beforeBackup = [...placed];
     expect(await pods.operate("orders-4", "backup", backup)).toBe(0);
 
     for (const name of ["orders-4", "orders-3"]) {
@@ -233,9 +254,15 @@ it.for(["raft", "paxos"])(
     for (const name of first) expect(await missingOn(name, placed)).toEqual([]);
     expect(await pods.operate("orders-0", "restore", backup, "--yes")).toBe(2);
 
-    await pods.start("copy-0", "copy-1", "copy-2");
-    expect(await pods.operate("copy-1", "restore", backup, "--yes")).toBe(0);
-    expect(beforeBackup).not.toEqual([]);
-    expect(await missingOn("copy-2", beforeBackup)).toEqual([]);
+    const centsInBackups = async () => {
+      const args = [COMMAND, "get", "tenants.acme.cents", "--backup", pods.backups, "--json"];
+      const ran = await run(process.execPath, args, { cwd: sources, timeoutMs: WAIT.timeout });
+      return JSON.parse(ran.stdout).value;
+    };
+    await expect.poll(centsInBackups, WAIT).toBe(placed.length);
+    for (const name of first) await pods.stop(name, "SIGKILL");
+    await pods.start(...copies);
+    expect(placed).not.toEqual([]);
+    expect(await missingOn("copy-2", placed)).toEqual([]);
   },
 );

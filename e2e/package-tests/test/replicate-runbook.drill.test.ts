@@ -1,159 +1,44 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import {
-  cpSync,
-  mkdtempSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { ROOT } from "@quorate/packaging/workspace";
-import { connect } from "@quorate/raft";
+import { openBackup } from "@quorate/raft";
 import { freePort } from "@quorate/servers";
 import { expect, onTestFinished, test } from "vitest";
 import { run } from "../src/command.ts";
+import {
+  blockOf,
+  CERTIFICATES,
+  createScratch,
+  createSite,
+  EVENTUALLY,
+  startLoad,
+  STATUS,
+  TRANSFER,
+} from "./runbook-site.ts";
 import { startProcess } from "./two-releases.ts";
 
 const ROOMS = Number(process.env["QUORATE_ROOMS"] ?? 200_000);
-const EVENTUALLY = { timeout: 120_000, interval: 200 };
 
-const blocksOf = (page: string): string[] =>
-  Array.from(
-    readFileSync(join(ROOT, "docs", page), "utf8").matchAll(/```.+\n([^]*?)```/g),
-    ([, text]) => text,
-  );
-const [CERTIFICATES] = blocksOf("reference/replication-certificates.md");
-const [PROGRAM, SHELL, STATUS, GET, TRANSFER, REMOVE, ISSUE, BACKUP, RESTORE] = blocksOf(
-  "reference/replication-runbook.md",
-);
-
-/** A directory from which programs can import the packages. */
-function createScratch(): string {
-  const scratch = mkdtempSync(join(tmpdir(), "quorate-runbook-"));
-  symlinkSync(join(ROOT, "e2e/package-tests/node_modules"), join(scratch, "node_modules"));
-  onTestFinished(() => rmSync(scratch, { recursive: true, force: true }));
-  return scratch;
-}
-
-/** The runbook's machines, as processes on loopback. Backups are taken every second. */
-async function createSite(algorithm: string) {
-  const cwd = createScratch();
-  const addresses = new Map<string, string>();
-  for (const name of ["db1", "db2", "db3", "db4"])
-    addresses.set(name, `127.0.0.1:${await freePort()}`);
-  writeFileSync(
-    join(cwd, "node.mts"),
-    PROGRAM.replace("quorate/raft", `quorate/${algorithm}`).replace("300_000", "1_000"),
-  );
-  const running = new Map();
-  const kill = async (name: string) => {
-    const { child, exited } = running.get(name);
-    running.delete(name);
-    child.kill("SIGKILL");
-    await exited;
-  };
-  onTestFinished(async () => void (await Promise.all([...running.keys()].map(kill))));
-  const command = join(ROOT, `packages/${algorithm}/bin/quorate-replicate.js`);
-  /** Runs a block of the manual on a terminal, where the operator answers any question. */
-  const type = async (block: string, answer = "") => {
-    const issue = /^issue\(\)[^]*?^}/m.exec(CERTIFICATES)[0];
-    const script = [`npx() { shift; node ${command} "$@"; }`, SHELL, issue, block]
-      .join("\n")
-      .replaceAll(/(db\d)\.internal:7000/g, (_, name) => addresses.get(name))
-      .replaceAll(/DNS:db\d\.internal/g, "IP:127.0.0.1");
-    writeFileSync(join(cwd, "block.sh"), script);
-    const options = { cwd, timeoutMs: EVENTUALLY.timeout, input: answer };
-    return answer
-      ? run("script", ["-qec", "bash -e block.sh", "/dev/null"], options)
-      : run("bash", ["-e", "block.sh"], options);
-  };
-  return {
-    cwd,
-    addresses,
-    kill,
-    type,
-    follow: async (block: string, answer?: string) => {
-      const { exitCode, report, stdout } = await type(block, answer);
-      expect(exitCode, report).toBe(0);
-      return stdout;
-    },
-    start: (names: string[], peers = names, variables = {}) => {
-      const PEERS = peers.map((name) => addresses.get(name)).join();
-      for (const NAME of names) {
-        const env = {
-          ...process.env,
-          NAME,
-          ADDRESS: addresses.get(NAME),
-          PEERS,
-          BACKUPS: "backups",
-          ...variables,
-        };
-        const child = spawn(process.execPath, ["--no-warnings", "node.mts"], {
-          cwd,
-          env,
-          stdio: ["ignore", "inherit", "inherit"],
-        });
-        running.set(NAME, { child, exited: once(child, "exit") });
-      }
-    },
-    untilStatus: (expected: object) =>
-      expect.poll(() => type(STATUS), EVENTUALLY).toMatchObject(expected),
-  };
-}
-
-/** A web server that posts until it is stopped. */
-async function startLoad(cwd: string, nodes: string[]) {
-  const [ca, cert, key] = ["ca.crt", "web.crt", "web.key"].map((file) =>
-    readFileSync(join(cwd, file)),
-  );
-  const client = await connect({ nodes, tls: { ca, cert, key }, timeoutMs: 30_000 });
-  const load = { acknowledged: [] as string[], failures: [] as unknown[], isRunning: true };
-  const posting = ["a", "b", "c"].map(async (user) => {
-    for (let count = 0; load.isRunning; count++) {
-      await client.actions.post("lobby", user + count).then(
-        () => load.acknowledged.push(user + count),
-        (error) => load.failures.push(error),
-      );
-      await sleep(20);
-    }
-  });
-  const stop = async () => {
-    load.isRunning = false;
-    await Promise.all(posting);
-    await client.stop();
-  };
-  onTestFinished(stop);
-  const progress = () =>
-    expect
-      .poll(() => load.acknowledged.length, EVENTUALLY)
-      .toBeGreaterThan(load.acknowledged.length + 30);
-  return Object.assign(load, { stop, progress });
-}
+const GET = blockOf("runbook", "get tenants.acme");
+const REMOVE = blockOf("runbook", "members remove");
+const ISSUE = blockOf("runbook", "issue member");
+const BACKUP = blockOf("runbook", "backup trial.backup");
+const RESTORE = blockOf("runbook", "restore --at");
 
 test.for(["raft", "paxos"])(
   "%s: the runbook replaces a node without a failed call, and recovers from the loss of all disks",
   { timeout: 600_000 },
   async (algorithm) => {
-    const { cwd, addresses, start, kill, type, follow, untilStatus } = await createSite(algorithm);
-    const posts = async (flags = "") => {
-      const { value, isComplete } = JSON.parse(
-        await follow(`npx quorate-replicate get rooms.lobby --limit 100000 --json ${flags}`),
-      );
-      expect([isComplete, new Set(value).size]).toEqual([true, value.length]);
-      return value;
-    };
+    const site = await createSite(algorithm);
+    const { cwd, addresses, start, kill, loseDisks, type, follow, untilStatus } = site;
+    const orders = async (flags = "") => (await site.tenant("acme", flags)).orders;
     await follow(CERTIFICATES);
     start(["db1", "db2", "db3"]);
     await untilStatus({ exitCode: 0 });
-    const load = await startLoad(cwd, [addresses.get("db1")]);
+    const load = await startLoad(cwd, [addresses.get("db1")], ["acme", "acme", "acme"]);
     await load.progress();
-    expect(await follow(GET)).toMatch(/^\[("\w+", ){5}\.\.\. \d+ more\]\n$/);
-    expect(await type(`${STATUS.trim()} --cert web.crt --key web.key`)).toMatchObject({
+    expect(await follow(GET)).toMatch(/^\[\s*("\w+",\s+){5}\.\.\. \d+ more\s*\]\n$/);
+    expect(await type(`${STATUS} --cert web.crt --key web.key`)).toMatchObject({
       exitCode: 5,
     });
 
@@ -169,41 +54,33 @@ test.for(["raft", "paxos"])(
     start(["db4"], members);
     await untilStatus({ exitCode: 0, stdout: expect.stringContaining(addresses.get("db4")) });
 
-    await kill("db2");
-    rmSync(join(cwd, "db2-data"), { recursive: true });
+    await loseDisks(["db2"]);
     start(["db2"], members);
     await load.progress();
     await untilStatus({ exitCode: 0, stdout: expect.stringContaining(addresses.get("db2")) });
     expect(load.failures).toEqual([]);
 
     await follow(BACKUP);
+    await load.progress();
     const acknowledged = [...load.acknowledged];
-    expect(await posts()).toEqual(expect.arrayContaining(acknowledged));
-    const newest = '--backup "$(ls backups/*.backup | tail -n 1)"';
+    expect(await orders()).toEqual(expect.arrayContaining(acknowledged));
     await expect
-      .poll(() => posts(newest), EVENTUALLY)
+      .poll(() => orders("--backup backups"), EVENTUALLY)
       .toEqual(expect.arrayContaining(acknowledged));
-    await Promise.all(members.map(kill));
-    for (const name of members) rmSync(join(cwd, `${name}-data`), { recursive: true });
-    const backedUp = await posts(newest);
+    await loseDisks(members);
+    const backedUp = await orders("--backup backups");
     start(members);
     await untilStatus({ exitCode: 0 });
     await load.progress();
     await load.stop();
-    // A call that was in flight at the loss may be in the backup and be repeated.
-    const { value } = JSON.parse(
-      await follow("npx quorate-replicate get rooms.lobby --limit 100000 --json"),
-    );
-    expect(value.slice(0, backedUp.length)).toEqual(backedUp);
-    expect(value).toEqual(expect.arrayContaining(load.acknowledged.slice(-30)));
+    const restored = await orders();
+    expect(restored.slice(0, backedUp.length)).toEqual(backedUp);
+    expect(restored).toEqual(expect.arrayContaining(load.acknowledged.slice(-30)));
 
-    await Promise.all(members.map(kill));
-    for (const name of members.map((each) => `${each}-data`))
-      renameSync(join(cwd, name), join(cwd, `${name}-aside`));
-    const [, variable, file] = /^export (\w+)=(\S+)/.exec(RESTORE);
-    start(members, members, { [variable]: file });
+    const { position } = await openBackup(join(cwd, "trial.backup"));
+    await follow(RESTORE.replace(/\S+$/, position), "y\n");
     await untilStatus({ exitCode: 0 });
-    expect(await posts()).toEqual(await posts("--backup before-change.backup"));
+    expect(await orders()).toEqual(await orders("--backup trial.backup"));
   },
 );
 
