@@ -13,6 +13,7 @@ import { posix } from "node:path";
 import { uncompressedName } from "@quorate/records/internal";
 import { type FilePosition, isEmpty, isLog, isSameFile, type KnownFile } from "./file-identity.ts";
 import type { ListedFile } from "./file-listing.ts";
+import type { ForgottenFiles } from "./forgotten-files.ts";
 import type { Entry } from "./input-disk.ts";
 import { earlierNames, hasHigherCounter, isLogName, isNumbered, shapeOf } from "./log-names.ts";
 import { Rotations } from "./log-rotations.ts";
@@ -47,8 +48,7 @@ export interface Changes {
   /** The splits whose files have changed or are missing. */
   readonly loose: readonly KnownFile[];
   readonly files: readonly SeenFile[];
-  /** See `ArchiveList.forgottenAtMs`. */
-  readonly forgottenAtMs?: number | undefined;
+  readonly forgotten: ForgottenFiles;
   /** The splits whose files exist, but may be absent from `files` because they are being moved. */
   readonly moving?: ReadonlySet<string>;
 }
@@ -113,7 +113,10 @@ export function planFiles(changes: Changes): Plan {
   return { assigned, gone };
 }
 
-function claims({ loose, files }: Changes, names: ReadonlySet<string>): readonly Claim[] {
+function claims(
+  { loose, files, forgotten }: Changes,
+  names: ReadonlySet<string>,
+): readonly Claim[] {
   const bySplit = new Map(loose.map((known) => [known.split, known]));
   const empty = loose.filter(isEmpty);
   const emptyById = Map.groupBy(empty, ({ position }) => position.id);
@@ -125,6 +128,12 @@ function claims({ loose, files }: Changes, names: ReadonlySet<string>): readonly
     const isElsewhere = posix.dirname(file.name) !== posix.dirname(known.name);
     return isElsewhere && !isTruncated(known, entries.get(known.name));
   };
+  /** Whether the file is older than a scan that found the known export unchanged. */
+  const isEarlierExport = ({ name, entry, isSelected }: SeenFile, known: KnownFile): boolean =>
+    !isSelected &&
+    !isLog(known) &&
+    !isNumbered(name, known.name) &&
+    (entry.modifiedAtMs ?? Infinity) <= forgotten.exportsUpToMs;
   const all: Claim[] = [];
   for (const file of files) {
     const { name, entry, isSelected, copyOf } = file;
@@ -137,6 +146,7 @@ function claims({ loose, files }: Changes, names: ReadonlySet<string>): readonly
         : succession(file, known, names.has(known.name), successor);
       const isExtra = isCopy ? !isCompressedFrom(file, known) : isBackup(file, known);
       if (sign === EVIDENCE.none || (isExtra && !isOwn)) continue;
+      if (sign === EVIDENCE.content && isEarlierExport(file, known)) continue;
       const { at, sum, id } = known.position;
       // A file that starts with two positions continues the longer one. The other is a shared header.
       const bytes = Math.max(at, sum?.bytes ?? 0);

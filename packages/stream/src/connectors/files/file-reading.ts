@@ -93,9 +93,11 @@ export class FileReading<T> {
     return (this.#position.inside?.from ?? this.#position).at;
   }
 
-  /** Whether the open file still has the bytes that were read, whatever its name is now. */
-  async isIntact(): Promise<boolean> {
-    return (await Fingerprint.of(this.#file)).matches(this.#file, this.#position);
+  /** Whether the open file still has the bytes that were read or `scanned`, whatever its name is now. */
+  async isIntact(scanned?: FilePosition): Promise<boolean> {
+    const fingerprint = await Fingerprint.of(this.#file);
+    if (scanned && !fingerprint.matchesStart(scanned)) return false;
+    return fingerprint.matches(this.#file, this.#position);
   }
 
   /**

@@ -8,6 +8,7 @@ import {
   fileSource,
   isEmpty,
   isLog,
+  isLongerThan,
   isSameFile,
   type KnownFile,
   matchesBody,
@@ -18,6 +19,7 @@ import {
 } from "./file-identity.ts";
 import type { FileListing, ListedFile } from "./file-listing.ts";
 import type { Changes, SeenFile } from "./file-plan.ts";
+import type { ForgottenFiles } from "./forgotten-files.ts";
 import { type Entry, type InputDisk, type InputFile, withFile } from "./input-disk.ts";
 import type { LogArchives } from "./log-archives.ts";
 import { isLogName, shapeOf } from "./log-names.ts";
@@ -54,12 +56,20 @@ export class FileScan {
   readonly #disk: InputDisk;
   readonly #listing: FileListing;
   readonly #archives: LogArchives;
+  readonly #forgotten: ForgottenFiles;
   readonly #clock: Clock;
   /** The versions of the files that were inspected last, including those that got no split. */
   #inspected = new Map<string, string>();
   #isFirst = true;
 
-  constructor(disk: InputDisk, listing: FileListing, archives: LogArchives, clock: Clock) {
+  constructor(
+    disk: InputDisk,
+    listing: FileListing,
+    archives: LogArchives,
+    forgotten: ForgottenFiles,
+    clock: Clock,
+  ) {
+    this.#forgotten = forgotten;
     this.#clock = clock;
     this.#disk = disk;
     this.#listing = listing;
@@ -153,8 +163,7 @@ export class FileScan {
       if (copies === undefined) torn.push(file);
       files.push({ ...file, ...(copies ?? { copyOf: file.logs }) });
     }
-    const { forgottenAtMs } = this.#archives;
-    return { changes: { unchanged, loose, files, forgottenAtMs }, torn };
+    return { changes: { unchanged, loose, files, forgotten: this.#forgotten }, torn };
   }
 
   /** Whether a file without a split can be ignored as long as no log has been rotated. */
@@ -184,8 +193,9 @@ export class FileScan {
         const { position } = known;
         if (position.isLog && position.at >= SUM_BYTES && known.name !== name) related.add(known);
         if (!(await fingerprint.matches(file, position))) continue;
-        // Comparing all of a growing log would make each scan read it again.
         const isSame = isSameFile(entry, position);
+        if (isSame === false && (await outgrowsArchive(file, position))) continue;
+        // Comparing all of a growing log would make each scan read it again.
         const isAppended = isSame !== false && fingerprint.size > (position.tail?.end ?? 0);
         const isEqual = position.isLog || isAppended || (await matchesBody(file, position));
         if (isEqual || isSame) continues.push(known);
@@ -318,14 +328,24 @@ function mayBeCopyOf(file: SeenFile, inspection: Inspection, isRecent: boolean):
     // A file that was finished before the log was created is an earlier file of the log.
     const { createdAtMs = -Infinity } = seen.get(log)?.entry ?? unchanged.get(log)?.position ?? {};
     const isEarlier = (entry.modifiedAtMs ?? Infinity) < createdAtMs;
+    const isLive = knownLogs.has(log) || (isRecent && file.isCompressed && isLogName(log));
     // A selected file such as `app-2.log` is another log. Rotators add a date, or `.2`.
-    const isRotation = knownLogs.has(log) && /0000|\.0/.test(shapeOf(name));
+    const isRotation = isLive && /0000|\.0/.test(shapeOf(name));
     if (!isEarlier && (!isSelected || isRotation)) names.add(log);
   }
   const isUnrelated = !grown.has(name) && !logs.some((log) => knownLogs.has(log));
   for (const log of isRecent && isUnrelated ? grown : [])
     if (shapeOf(log) !== shapeOf(name)) names.add(log);
   return names;
+}
+
+/** A rotated file that was compressed and read to its end never grows, so a longer one is another. */
+async function outgrowsArchive(file: InputFile, position: FilePosition): Promise<boolean> {
+  const { isRotated, isCompressed, version, at, decodedBytes, anchor } = position;
+  // With an anchor, `at` does not count the bytes of the decompressed file.
+  if (!isRotated || !isCompressed || version === undefined || anchor) return false;
+  if ((await file.size()) === decodedBytes) return false;
+  return (await unlessCorrupt(isLongerThan(file, at))) === true;
 }
 
 /** Whether a file that starts with a position is the one that was read, and not a later one. */

@@ -9,7 +9,7 @@ import {
   type FilePosition,
   Fingerprint,
   isEmpty,
-  isLog,
+  isSameFile,
   MAX_STALL_MS,
   placeOf,
 } from "./file-identity.ts";
@@ -22,6 +22,7 @@ import { FileScan } from "./file-scan.ts";
 import { warnOfAssignment, warnOfFile } from "./file-warnings.ts";
 import type { FilesSourceSettings } from "./files-source.ts";
 import type { InputDisk } from "./input-disk.ts";
+import { ForgottenFiles, isListSplit } from "./forgotten-files.ts";
 import { type ArchiveList, ARCHIVES_SPLIT, hasFoundFiles, LogArchives } from "./log-archives.ts";
 import { earlierNames, familyOf, namesAbove } from "./log-names.ts";
 import { liveLogs } from "./log-rotations.ts";
@@ -36,6 +37,8 @@ interface TrackedFile {
   position: FilePosition;
   /** The `Entry.version` at the previous scan. `undefined` makes the next scan inspect the file. */
   version: string | undefined;
+  /** The first bytes at that scan. A position that is only a header also fits a truncated log. */
+  scanned?: FilePosition;
   /** When a scan last saw the file change. */
   changedAtMs: number;
   /** See `Read.retryAtQuietMs`. */
@@ -79,6 +82,8 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   readonly #clock: Clock;
   readonly #listing: FileListing;
   readonly #archives: LogArchives;
+  readonly #forgotten: ForgottenFiles;
+  readonly #forgottenSplit: string;
   readonly #scanner: FileScan;
   readonly #isOurs: (file: TrackedFile) => boolean;
   /** All files, by split. */
@@ -125,10 +130,12 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     this.#listing = new FileListing(this.#disk, settings, wasSingleFile);
     this.#listing.hasFoundFiles = hasFoundFiles(context);
     this.#archives = new LogArchives(this.#disk, this.#listing, clock, context);
-    this.#scanner = new FileScan(this.#disk, this.#listing, this.#archives, clock);
+    this.#forgotten = new ForgottenFiles(positions);
+    this.#forgottenSplit = ForgottenFiles.splitOf(subtask);
+    this.#scanner = new FileScan(this.#disk, this.#listing, this.#archives, this.#forgotten, clock);
     this.#isOurs = ({ split }) => subtasks === 1 || keyGroup(familyOf(split), subtasks) === subtask;
     for (const [name, stored] of context.positions) {
-      if (name === ARCHIVES_SPLIT || (name === "" && stored === undefined)) continue;
+      if (isListSplit(name) || (name === "" && stored === undefined)) continue;
       const position = Object(stored) as FilePosition;
       if (typeof position.at !== "number" || typeof position.head !== "string") {
         throw foreignPosition("filesSource", context.id);
@@ -190,7 +197,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
       this.#open.set(file, reading);
     }
     const mayBeTruncated = this.#settings.follow && !file.position.isCompressed;
-    if (!reading || (mayBeTruncated && !(await reading.isIntact()))) {
+    if (!reading || (mayBeTruncated && !(await reading.isIntact(file.scanned)))) {
       // The file was rotated, truncated or removed while it waited.
       await this.#close(file);
       file.version = undefined;
@@ -297,7 +304,8 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
       if (settings.follow || position.isRotated) {
         // Another file with the same header may have been rotated to this name since the scan.
         const [entry] = await this.#disk.stat([this.#listing.path(name)]);
-        if (entry?.id !== position.id) return undefined;
+        if (!entry || entry.id !== position.id || isSameFile(entry, position) === false)
+          return undefined;
       }
       const settles = awaitsLastLine ? () => this.#settles(file) : undefined;
       const isLiveLog = awaitsLastLine && this.#liveLogs.has(split);
@@ -353,9 +361,16 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
       );
     for (const file of queued.toSorted((a, b) => this.#compare(a, b))) this.#queue.add(file);
     for (const file of queued) yield await this.#announce(file);
-    if (gone.some((file) => isLog(file) && isPresent(file)))
-      this.#archives.forgottenAtMs = this.#clock.wallTime();
+    const dropped = gone.filter(isPresent);
+    for (const file of dropped) this.#forgotten.add(file, this.#clock.wallTime());
     yield* this.#storeArchives();
+    if (dropped.some(this.#isOurs))
+      yield {
+        records: [],
+        split: this.#forgottenSplit,
+        position: this.#forgotten.list,
+        isLast: true,
+      };
     // Splits end only after the announcements, because ending one can advance the watermark.
     for (const file of gone) {
       const batch = this.#disappearance(file, names.has(file.name));
@@ -490,6 +505,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
       bornAtMs: entry.bornAtMs,
     };
     file.version = entry.version;
+    file.scanned = seen.start;
     file.changedAtMs = this.#clock.now();
     file.isSettled = false;
     this.#hasSettled ||= this.#isIdle;

@@ -19,7 +19,7 @@ export interface ArchiveList {
   readonly isSingleFile?: boolean;
   /** Whether the source has ever found a file. Until then, it refuses to skip dated subdirectories. */
   readonly hasFoundFiles?: boolean;
-  /** When the source last dropped the position of a log. Older backups may repeat what it read. */
+  /** When the source last dropped the position of any log. Only earlier versions change it. */
   readonly forgottenAtMs?: number | undefined;
 }
 
@@ -41,8 +41,6 @@ const SHOWN_NAMES = 3;
  * source's first start. They are not read. Other rotated files were a log at some later time.
  */
 export class LogArchives {
-  /** See `ArchiveList.forgottenAtMs`. */
-  forgottenAtMs: number | undefined;
   readonly #disk: InputDisk;
   readonly #listing: FileListing;
   readonly #context: SourceContext;
@@ -60,7 +58,6 @@ export class LogArchives {
     this.#stored = context.positions.get(ARCHIVES_SPLIT) as ArchiveList | undefined;
     this.#listedAtMs = this.#stored?.listedAtMs ?? clock.wallTime();
     this.#current = this.#stored;
-    this.forgottenAtMs = this.#stored?.forgottenAtMs;
     this.#isListed = this.#stored?.isSingleFile !== undefined;
     for (const [log, checksums] of this.#stored?.logs ?? []) this.#add(log, checksums);
     for (const [name, position] of context.positions) {
@@ -98,12 +95,12 @@ export class LogArchives {
   /** Returns the list if it has changed, and if this subtask has to store it. */
   takeUnstored(): ArchiveList | undefined {
     const { isSingleFile, hasFoundFiles: isFound } = this.#listing;
-    const facts = { isSingleFile, hasFoundFiles: isFound, forgottenAtMs: this.forgottenAtMs };
+    const facts = { isSingleFile, hasFoundFiles: isFound };
     const keys = Object.keys(facts) as (keyof typeof facts)[];
     const isStored = keys.every((key) => this.#current?.[key] === facts[key]);
     if (isStored || this.#context.subtask > 0) return undefined;
     const logs = [...this.#checksums].map(([log, checksums]) => [log, [...checksums]] as const);
-    this.#current = { listedAtMs: this.#listedAtMs, logs, ...facts };
+    this.#current = { ...this.#stored, listedAtMs: this.#listedAtMs, logs, ...facts };
     return this.#current;
   }
 

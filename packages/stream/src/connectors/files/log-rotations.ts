@@ -23,7 +23,7 @@ const PAGE_BYTES = 4_096;
 /** The rotations that one scan shows, by the names of the logs. Does no I/O. */
 export class Rotations {
   readonly #unchanged: Changes["unchanged"];
-  readonly #forgottenAtMs: number;
+  readonly #forgotten: Changes["forgotten"];
   readonly #continued: ReadonlyMap<string, Assignment>;
   readonly #files: ReadonlyMap<string, SeenFile>;
   readonly #loose: ReadonlyMap<string, KnownFile>;
@@ -37,8 +37,8 @@ export class Rotations {
   readonly #copied = new Set<string>();
 
   constructor(changes: Changes, continued: ReadonlyMap<string, Assignment>) {
-    const { unchanged, loose, files, forgottenAtMs = -Infinity } = changes;
-    this.#forgottenAtMs = forgottenAtMs;
+    const { unchanged, loose, files, forgotten } = changes;
+    this.#forgotten = forgotten;
     this.#unchanged = unchanged;
     this.#continued = continued;
     this.#files = new Map(files.map((file) => [file.name, file]));
@@ -144,7 +144,7 @@ export class Rotations {
     // A log's rotator can be reconfigured, so an earlier shape does not exclude this one.
     if (isBeside) return (!shapes || isLogName(log)) && !isOtherInstance(name, log);
     if (shapes) return false;
-    if (!known) return (entry.modifiedAtMs ?? Infinity) > this.#forgottenAtMs;
+    if (!known) return (entry.modifiedAtMs ?? Infinity) > this.#forgotten.droppedAtMs(log);
     // A position with content would have shown the subdirectory, unless its file is deleted.
     return isEmpty(known) || this.#continued.get(log)?.known === known;
   }

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, utimesSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { ARCHIVES_SPLIT } from "../../../src/connectors/files/log-archives.ts";
+import { isListSplit } from "../../../src/connectors/files/forgotten-files.ts";
 import { filesSource } from "../../../src/files.ts";
 import { createPipeline, memoryCheckpoints, MemorySink, type Source } from "../../../src/index.ts";
 import { runSubtasks } from "../../run/in-one-thread.ts";
@@ -18,7 +18,7 @@ function restarting(source: Source<string>) {
     let restored: string[] = [];
     const pipeline = createPipeline();
     const open: Source<string>["open"] = (context) => {
-      restored = [...context.positions.keys()].filter((name) => name !== ARCHIVES_SPLIT).toSorted();
+      restored = [...context.positions.keys()].filter((name) => !isListSplit(name)).toSorted();
       return source.open(context);
     };
     pipeline.from({ open }).named("in").to(sink, "out");

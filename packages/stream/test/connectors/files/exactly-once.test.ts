@@ -26,6 +26,20 @@ it.each([
 );
 
 it.each([
+  ["another log is deleted meanwhile", simulateLogs, 51_111],
+  ["a checkpoint falls between the subtasks that drop a log", simulateLogs, 53_406],
+  ["a log's inode is reused between the scan and the read", simulateLogs, 50_720],
+  ["a log is truncated to its header between the scan and the read", simulateLogs, 53_048],
+  ["a log is compressed while it still looks like another's copy", simulateLogs, 51_290],
+  ["a longer archive of identical lines takes a deleted one's name", simulateLogs, 51_622],
+  ["an export that was put aside starts like a replaced one", simulateDrops, 50_239],
+])("no line is lost or repeated when %s", async (_title, scenario, seed) => {
+  const warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => warnings.mockRestore());
+  await expect(scenario(seed)).resolves.toBeUndefined();
+});
+
+it.each([
   ["orders.txt", (bytes) => bytes],
   ["orders.txt.gz", gzipSync],
 ])(

@@ -134,9 +134,10 @@ export class RotatingLog {
     for (const file of this.#rotated) file.isRead = !file.isOnlyBanner;
   }
 
-  /** Whether the positions of 0.3.0 suffice. They record no cut line, and no list of all archives. */
+  /** Whether the positions of 0.3.0 suffice. They record no cut line, no deleted log, and not all archives. */
   get canUpgrade(): boolean {
-    return !this.isRotating && !this.#wasCut && !this.habits.repeats;
+    const hasOnlyBackups = this.#hasBackups && !this.#disk.has(this.name);
+    return !this.isRotating && !this.#wasCut && !this.habits.repeats && !hasOnlyBackups;
   }
 
   /** Records that the positions no longer show which files have grown. */

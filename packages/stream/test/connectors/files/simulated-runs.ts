@@ -16,7 +16,7 @@ export const SELECTIONS = {
 
 const NEWER_FIELDS = (
   "name id version bornAtMs modifiedAtMs isCompressed body isLog hasOpenLine " +
-  "isSingleFile hasFoundFiles forgottenAtMs"
+  "isSingleFile hasFoundFiles"
 ).split(" ");
 
 /** A source on a simulated disk, with the positions and the output of its last checkpoint. */
@@ -67,7 +67,7 @@ export class Runs {
   storeAsRelease(): void {
     const stored = [...this.#positions];
     this.#positions.clear();
-    for (const [split, position] of stored) {
+    for (const [split, position] of stored.filter(([name]) => !/^\/\d/.test(name))) {
       const { name = split } = Object(position) as FilePosition;
       for (const field of NEWER_FIELDS) Reflect.deleteProperty(Object(position), field);
       this.#positions.set(name, position);
