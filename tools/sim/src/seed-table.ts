@@ -88,8 +88,9 @@ export const RARE_SEEDS: Readonly<Record<string, readonly number[]>> = {
   paxos: [21],
   "raft-host": [21],
   "cluster-raft": [22],
+  "cluster-paxos": [6, 10, 22],
   "paxos-disk-loss": [22],
-  "paxos-replicate": [33],
+  "paxos-replicate": [33, 7, 8, 11],
   zab: [21],
   "zab-replicate": [25],
 };
