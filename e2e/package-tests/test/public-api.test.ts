@@ -48,6 +48,7 @@ const WITHOUT_CASES = {
   fromArray: "the program supplies its records, so it has no store",
   iterableSource: "it cannot resume",
   linesSource: "it cannot resume",
+  replicateSource: "its cluster checks each position, which replicate-source.test.ts covers",
   sseSource: "the server defines its event IDs, and decides where to resume",
   webSocketSource: "the program defines its positions, and the server decides where to resume",
   MemorySink: "its records do not outlive the process",

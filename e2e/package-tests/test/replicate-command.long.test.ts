@@ -276,6 +276,67 @@ test("the backup of an encrypted node stays encrypted, and another node with the
   expect((await on(fresh, "get", "rooms.secret")).stdout).toBe('"swordfish"\n');
 });
 
+test("history finds a call, get shows the state before it, and restore returns one path to that", async () => {
+  const { start, scratch } = createLab();
+  const to = join(scratch, "backups");
+  const node = await start({ backups: { to }, build: "4f2a" });
+  await node.actions.put("ada@example.com", { posts: [ESCAPES] });
+  await node.actions.put("ada@example.com", "damaged");
+  await node.actions.put("lobby", 1);
+  const path = 'rooms["ada@example.com"]';
+  const { stdout } = await on(node, "history", "--path", path);
+  expect(stdout).toMatch(
+    / put\("ada@example.com", "damaged"\)\n  rooms\["ada@example.com"\]: {posts: \[.+\]} -> "damaged"\n$/,
+  );
+  expect(stdout).not.toContain("\u001B");
+  const { changes } = await json(node, "history", "--since", "2020-01-01", "--path", path);
+  const bad = changes[1].position;
+  await expect
+    .poll(() => on(node, "status"), EVENTUALLY)
+    .toMatchObject({
+      stdout: expect.stringMatching(/ 4f2a [^]*history: since .+, backups 0.0 s behind/),
+    });
+  const posts = { value: { posts: [ESCAPES] } };
+  expect(await json(node, "get", path, "--before", bad)).toMatchObject(posts);
+  expect(
+    JSON.parse((await run("get", path, "--backup", to, "--before", bad, "--json")).stdout),
+  ).toMatchObject(posts);
+  expect(
+    JSON.parse((await run("history", "--backup", to, "--since", bad, "--json")).stdout).changes,
+  ).toMatchObject([{ args: ["lobby", 1] }]);
+  for (const at of ["2999-01-01", "yesterday", "25:00"])
+    expect((await on(node, "get", "--at", at)).code).toBe(2);
+  expect((await on(node, "get", "--at", "3d")).code).toBe(1);
+
+  const restore = ["restore", "--path", path];
+  expect((await on(node, ...restore, "--before", bad)).code).toBe(2);
+  const { replaced } = await json(node, ...restore, "--before", bad, "--yes");
+  expect(await node.read(({ rooms }) => [...rooms.values()])).toEqual([posts.value, 1]);
+  await on(node, ...restore, "--at", replaced, "--yes");
+  expect(await node.read(({ rooms }) => [...rooms.values()])).toEqual(["damaged", 1]);
+});
+
+test("the history of an encrypted node stays encrypted, and restores with the key", async () => {
+  const { start, scratch } = createLab();
+  await createKey(join(scratch, "keys"));
+  const keys = await KeyDirectory.open(join(scratch, "keys"));
+  const backups = { to: join(scratch, "backups") };
+  const source = await start({ backups }, { fileSystem: new EncryptedFileSystem({ keys }) });
+  await source.actions.put("first", 1);
+  await expect.poll(() => source.metrics().backups, EVENTUALLY).toBe(1);
+  await source.actions.put("second", 2);
+  expect((await json(source, "history")).changes).toHaveLength(2);
+  await source.stop();
+  for (const directory of [join(scratch, "node-0/history"), join(backups.to, "history")]) {
+    const heads = readdirSync(directory).map((name) =>
+      readFileSync(join(directory, name), "latin1").slice(0, 18),
+    );
+    expect(new Set(heads)).toEqual(new Set(["quorate-encrypted-"]));
+  }
+  const restored = await start({ backups }, { fileSystem: new EncryptedFileSystem({ keys }) });
+  expect(await restored.read(({ rooms }) => [...rooms.keys()])).toEqual(["first", "second"]);
+});
+
 test("a wrong command line exits with 2, and a cluster that is down with 3", async () => {
   const nodes = ["--nodes", `127.0.0.1:${await freePort()}`];
   const wrong = [
@@ -487,7 +548,9 @@ test.skipIf(missing !== "")(
       await expect.poll(() => source.metrics().backups, EVENTUALLY).toBe(count);
     }
     const keys = async () =>
-      (await bucket.send("listObjectsV2", {})).Contents.map(({ Key }) => Key.slice(0, 15));
+      (await bucket.send("listObjectsV2", { Prefix: "orders/0" })).Contents.map(({ Key }) =>
+        Key.slice(0, 15),
+      );
     await expect.poll(keys, EVENTUALLY).toEqual(["orders/00000003", "orders/00000004"]);
     await source.stop();
     const restored = await start({ backups });
@@ -503,6 +566,23 @@ test.skipIf(missing !== "")(
     await restored.stop();
     const last = await start({ backups });
     expect(await last.read(({ rooms }) => [...rooms.keys()].slice(4))).toEqual(["real"]);
+
+    const hourly = { to: "s3://shop/hourly" };
+    const continuous = await start({ backups: hourly });
+    await continuous.actions.put("first", 1);
+    await expect.poll(() => continuous.metrics().backups, EVENTUALLY).toBe(1);
+    await continuous.actions.put("second", 2);
+    await expect.poll(() => continuous.metrics().backupLagMs, EVENTUALLY).toBe(0);
+    const calls = async () =>
+      JSON.parse((await run("history", "--backup", hourly.to, "--json")).stdout).changes;
+    await expect
+      .poll(calls, EVENTUALLY)
+      .toContainEqual(expect.objectContaining({ args: ["second", 2] }));
+    await continuous.stop();
+    const resumed = await start({ backups: hourly });
+    const kinds = [];
+    for await (const { kind } of resumed.changes()) if (kinds.push(kind) === 4) break;
+    expect(kinds).toEqual(["created", "action", "action", "restored"]);
 
     const lost = await start({ backups: { to: "s3://missing/orders" } });
     await expect.poll(() => lost.explain().join(), EVENTUALLY).toContain("cannot restore from");

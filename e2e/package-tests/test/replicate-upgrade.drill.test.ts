@@ -22,7 +22,7 @@ describe.each(["raft", "paxos"])(
     });
     afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
-    async function startOldCluster() {
+    async function startOldCluster(common = {}) {
       const peers = await Promise.all(NAMES.map(async () => `127.0.0.1:${await freePort()}`));
       const data = mkdtempSync(join(scratch, "data-"));
       const launch = (release, options) =>
@@ -31,7 +31,13 @@ describe.each(["raft", "paxos"])(
       let calls = 0;
       const start = async (at, release, options) => {
         const place = { peers, listen: peers[at], directory: join(data, NAMES[at]) };
-        const code = { serveClients: true, hasReminders: true, hasBug: true, ...options };
+        const code = {
+          serveClients: true,
+          hasReminders: true,
+          hasBug: true,
+          ...common,
+          ...options,
+        };
         nodes[at] = await launch(release, { ...place, ...code });
       };
       const stop = async (at) => {
@@ -76,6 +82,34 @@ describe.each(["raft", "paxos"])(
         }
         await expectState([...clients, ...nodes], []);
       }
+    });
+
+    test("with backups, a feed starts on the first new node, and lasts through the update and the loss of all disks", async () => {
+      const backups = { to: mkdtempSync(join(scratch, "backups-")) };
+      const { nodes, client, launch, peers, start, stop, add, expectStatus, expectState } =
+        await startOldCluster({ backups });
+      const reader = await launch("new", { nodes: peers });
+      let position;
+      for (const at of nodes.keys()) {
+        await stop(at);
+        await start(at, "new");
+        await expectStatus(at, { isCaughtUp: true, problems: [] });
+        position ??= (await reader.call("changes", ["now", 1])).position;
+        for (const caller of [client, ...nodes]) await add(caller);
+      }
+      const calls = Array.from({ length: 12 }, () => "action");
+      expect(await reader.call("changes", [position, 12])).toMatchObject({ kinds: calls });
+      for (const at of nodes.keys()) await expectStatus(at, { backupLagMs: 0, problems: [] });
+      await Promise.all(nodes.map((node) => node.stop()));
+      await Promise.all(
+        NAMES.map((name, at) =>
+          start(at, "new", { directory: join(backups.to, "..", `${algorithm}-${name}`) }),
+        ),
+      );
+      await expectState(nodes, []);
+      expect(await reader.call("changes", [position, 13])).toMatchObject({
+        kinds: [...calls, "restored"],
+      });
     });
 
     test("an idempotency key is refused until the last member is upgraded, and never ignored", async () => {

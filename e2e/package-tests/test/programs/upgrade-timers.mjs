@@ -53,6 +53,13 @@ const commands = {
       .catch(({ code, message }) => ({ code, message })),
   read: () => (nodes ? handle.queries.all() : handle.read((state) => state)),
   inspect: () => ({ ...handle.metrics(), ...handle.status(), ...handle.health(), problems }),
+  /** Returns the kinds of the first changes after a position, and the position of the last. */
+  async changes([after, count]) {
+    const kinds = [];
+    for await (const { kind, position } of handle.changes({ after }))
+      if (kinds.push(kind) === count) return { kinds, position };
+    return undefined;
+  },
   explain: () => handle.explain(),
   timers: ([method, argument]) => handle.timers[method](argument),
   stop: () => handle.stop(),

@@ -44,8 +44,7 @@ export type FileTree = Pick<Disk, "list" | "exists" | "isDirectory" | "realPath"
 
 /** How a path leads to its file. */
 export interface LinkStatus {
-  /** A dangling link is a symbolic one whose target is missing. */
-  readonly kind: "direct" | "symbolic" | "dangling";
+  readonly kind: "direct" | "symbolic";
   /** An ID that the hard links of the file share, if it has several. */
   readonly hardLinkId: string | undefined;
 }

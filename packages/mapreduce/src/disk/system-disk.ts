@@ -145,7 +145,7 @@ function linkStatus(path: string): LinkStatus | undefined {
   const own = lstatSync(path, options);
   if (!own) return undefined;
   const file = own.isSymbolicLink() ? statSync(path, options) : own;
-  if (!file) return { kind: "dangling", hardLinkId: undefined };
+  if (!file) return { kind: "symbolic", hardLinkId: undefined };
   const hardLinkId = file.nlink > 1n ? `${file.dev}:${file.ino}` : undefined;
   return { kind: file === own ? "direct" : "symbolic", hardLinkId };
 }

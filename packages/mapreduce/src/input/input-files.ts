@@ -35,7 +35,7 @@ export function leavingOut<T>(directories: readonly string[], find: () => T): T 
  *
  * Directories are read recursively. Names that start with `_` or `.`, such as `_SUCCESS`, are
  * skipped, so one job's output can be the next job's input. As in Spark, a name such as
- * `_type=order` is a partition and is read. Symbolic links are followed, dangling ones are skipped,
+ * `_type=order` is a partition and is read. Symbolic links are followed,
  * and each directory and file is read once per path. An interrupted replacement of an output is completed first; see `recoverOutput`.
  *
  * @param s3 The listing of the `s3://` paths.
@@ -204,7 +204,6 @@ class FileSearch {
   #addFile(path: string, entry: string): void {
     if (this.#found.has(entry)) return;
     const link = this.#disk.linkStatus?.(path);
-    if (link?.kind === "dangling") return;
     const real = link?.kind === "direct" ? entry : this.#realPath(path);
     if (this.#isOwn(real)) return;
     const isSymbolic = real !== entry && normalize(real) !== entry;

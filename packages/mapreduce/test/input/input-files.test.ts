@@ -168,11 +168,10 @@ describe("symbolic links", () => {
     ]);
   });
 
-  it("without a target are skipped in a directory or glob, as in a stream, unless a path names one", () => {
+  it("without a target are listed, so that a volume that is not mounted fails the job", () => {
     put("in/a.log");
     link("in/removed.log", "in/current.log");
-    expect(found(systemDisk, "in", "in/*.log")).toEqual(["in/a.log", "in/a.log"]);
-    expect(() => found(systemDisk, "in/current.log")).toThrow("current.log");
+    expect(found(systemDisk, "in")).toEqual(["in/a.log", "in/current.log"]);
   });
 
   it("to the job's own output are skipped, whether to a directory or to a file", () => {

@@ -83,7 +83,7 @@ function linesOf(row: HistoryRow): string[] {
   if (row.kind === "restored")
     return [`${head}  restored ${formatPath(row.path) || "the state"} to ${row.to ?? "a backup"}`];
   if (row.kind !== "action")
-    return [`${head}  ${row.kind}${"version" in row ? ` to version ${row.version}` : ""}`];
+    return [`${head}  ${row.kind}${"version" in row ? `, version ${row.version}` : ""}`];
   const { action, args, timer, writes, moreWrites } = row;
   const call = `${action}(${formatPreview(args, Infinity).slice(1, -1)})`;
   return [

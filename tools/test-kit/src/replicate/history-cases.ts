@@ -136,6 +136,10 @@ function feedCases(consensus: Consensus, recover: Recover): void {
         code: "invalid-option",
         message: /backups or history/,
       });
+    expect(await filesOn(A)).toEqual([]);
+    await buyEach((await startAll(SHOP))[0], [1]);
+    await startAll({ ...SHOP, history: undefined });
+    expect(await filesOn(A)).not.toEqual([]);
     await startAll({ ...BACKED_UP, history: false });
     expect(await filesOn(A)).toEqual([]);
   });
@@ -482,6 +486,60 @@ function continuousCases(consensus: Consensus): void {
         (await start(D, { ...options, ...second })).read((state: any) => state.stock.soup),
       ),
     ).toBe(4);
+  });
+
+  test("a location that is slower than the calls gets a state after each hole, and shows its lag until then", async () => {
+    const { start, done, buyEach, clock, shared, disks, kill } = createHistoryLab(consensus);
+    const node: any = await start(A, { ...BACKED_UP, peers: [], history: { maxBytes: 1 } });
+    await buyEach(node, [1]);
+    await clock.advance(3_000);
+    const rename = shared.rename.bind(shared);
+    const stalled = Promise.withResolvers<void>();
+    shared.rename = (...paths) => stalled.promise.then(() => rename(...paths));
+    for (let count = 0; count < 100; count++) await done(node.actions.pad("x".repeat(900_000)));
+    await buyEach(node, [2]);
+    await clock.advance(5_000);
+    expect(node.metrics().backupLagMs).toBeGreaterThan(4_000);
+    stalled.resolve();
+    await clock.advance(2_500);
+    expect(node.metrics().backupLagMs).toBe(0);
+    await kill(A);
+    disks.set(D, diskWith(shared));
+    expect(await done((await start(D, { ...BACKED_UP, peers: [] })).read(soupOf))).toBe(997);
+  });
+
+  test("a copy that has written to the location hides none of the original's history", async () => {
+    const { start, done, read, buyEach, clock, shared, disks, kill } = createHistoryLab(consensus);
+    const options = { ...BACKED_UP, peers: [] };
+    const original = await start(A, options);
+    await buyEach(original, [1]);
+    await clock.advance(3_000);
+    const copy = await start(B, options);
+    await buyEach(copy, [500]);
+    await clock.advance(2 * MINUTE);
+    await done(copy.stop());
+    await buyEach(original, [2]);
+    await clock.advance(2 * MINUTE);
+    await kill(A);
+    disks.set(D, diskWith(shared));
+    expect((await read(await start(D, options), 4)).map(textOf)).toEqual([
+      "created",
+      "buy 1",
+      "buy 2",
+      "restored",
+    ]);
+  });
+
+  test("a location that hangs does not hold up a stop", async () => {
+    const { start, done, buyEach, clock, shared } = createHistoryLab(consensus);
+    const node = await start(A, { ...BACKED_UP, peers: [] });
+    await buyEach(node, [1]);
+    await clock.advance(3_000);
+    shared.open = () => new Promise(() => {});
+    await buyEach(node, [2]);
+    const startMs = clock.now();
+    await done(node.stop());
+    expect(clock.now() - startMs).toBeLessThan(5_000);
   });
 
   test("with a directory for each node, the last leader's is restored", async () => {

@@ -20,6 +20,8 @@ export interface CuratorParts {
   readonly files: OwnFiles;
   /** Undefined for a bucket. */
   readonly budget: DiskBudget | undefined;
+  /** Whether it is a problem if the budget has no room for a state. */
+  readonly needsStates: boolean;
   readonly keepMs: number;
   readonly origin: () => Origin;
   /** The wall time on which the members agree. */
@@ -38,6 +40,8 @@ const STATES_PER_WINDOW = 4;
 /** The time between two searches for missing records, and after one that has failed. */
 const FILL_MS = { usual: 600_000, retry: 10_000 };
 
+/** Only this many of the newest files are searched for tails that a segment has replaced. */
+const RECENT_FILES = 2_000;
 /** In a timeline, the name of the records that are not written yet. */
 const PENDING = "";
 
@@ -54,6 +58,7 @@ export class Curator {
   #changedAtMs: number | undefined;
   /** The name of the file that stands for the expired records after the last change. */
   #summary: string | undefined;
+  #cutoff: string | undefined;
   #nextFillMs = 0;
   #interruptions = 0;
 
@@ -70,7 +75,7 @@ export class Curator {
 
   /**
    * @param installed A state that has replaced the previous one.
-   * @param write Writes the records that are due. Resolves to undefined if it is behind or ahead.
+   * @param write Writes the records that are due. Resolves to undefined if it is ahead of the replica.
    */
   async step(
     installed: FrozenReplica | undefined,
@@ -79,32 +84,45 @@ export class Curator {
     const { replica, clock } = this.#parts;
     const interruptions = this.#interruptions;
     const isInterrupted = (): boolean => this.#interruptions !== interruptions;
-    if (installed) await this.#store(installed);
+    if (installed && this.#hasRoomForState) await this.#store(installed);
     const writer = await write();
-    if (!writer) return this.#removeExcess();
-    if (isInterrupted()) return;
-    if (this.#needsState(this.#timelineOf(writer))) {
+    if (!writer) return void (await this.#removeExcess());
+    let timeline = this.#timelineOf(writer);
+    if (this.#hasRoomForState && this.#needsState(timeline)) {
       await this.#store(replica.freeze());
       writer.cut();
+      timeline = this.#timelineOf(writer);
     }
-    const timeline = this.#timelineOf(writer);
     this.reachesHead = timeline.reachesHead && !isInterrupted();
     const cutoff = await this.#removeExpired(timeline);
-    await this.#removeExcess();
-    if (clock.now() >= this.#nextFillMs) await this.#fill(writer, cutoff, isInterrupted);
-    this.firstState = this.#timelineOf(writer).firstState?.to;
+    const isChanged = (await this.#removeExcess()) || cutoff !== this.#cutoff;
+    this.#cutoff = cutoff;
+    if (isChanged) timeline = this.#timelineOf(writer);
+    this.firstState = timeline.firstState?.to;
+    if (clock.now() >= this.#nextFillMs) await this.#fill(timeline, cutoff, isInterrupted);
+    if (this.#parts.needsStates && !this.#hasRoomForState)
+      throw new Error(
+        `it has no room for a state of about ${Math.ceil(this.#stateBytes / 2 ** 20)} MiB; ` +
+          "free some space, raise history.maxBytes, or set history to false",
+      );
   }
 
   /** Includes the records in memory, which a crash cannot lose because the log still has them. */
   #timelineOf({ written }: SegmentWriter): Timeline<ShelvedFile> {
     const { files, recent, origin } = this.#parts;
-    const { head } = recent;
-    const pending = { ...origin(), name: PENDING, kind: "calls", from: written, to: head } as const;
+    const { start, head } = recent;
+    const from = written > start ? written : start;
+    const pending = { ...origin(), name: PENDING, kind: "calls", from, to: head } as const;
     return new Timeline([...files.all, { ...pending, shelf: files.shelf }], head, origin());
   }
 
   get #stateBytes(): number {
     return sizeOfState(this.#parts.replica.state).bytes;
+  }
+
+  /** A larger state would displace the records, and then be removed itself. */
+  get #hasRoomForState(): boolean {
+    return this.#stateBytes <= (this.#parts.budget?.limitBytes ?? Infinity) / 2;
   }
 
   #needsState({ reachesHead, states, links, head }: Timeline): boolean {
@@ -122,13 +140,13 @@ export class Curator {
   }
 
   async #store(contents: FrozenReplica): Promise<void> {
-    const { files, budget, recent, origin, timeMs, signal } = this.#parts;
+    const { files, recent, origin, timeMs, signal } = this.#parts;
     try {
-      // It would displace the records, and then be removed itself.
-      if (budget && this.#stateBytes > budget.limitBytes / 2) return;
       const { addedBytes } = recent;
       const file = { ...origin(), kind: "state", from: contents.mark, to: contents.mark } as const;
-      await files.put(file, (target) => writeBackup(target, contents, timeMs(), signal));
+      await files.put(file, (target) =>
+        writeBackup(target, contents, timeMs(), signal).finally(contents.release),
+      );
       this.#bytesAtState = addedBytes;
       this.#changedAtMs = undefined;
     } finally {
@@ -148,7 +166,8 @@ export class Curator {
       (file) => isExpired(file, cutoff) && file.name !== this.#summary,
     );
     for (const file of expired.filter(mayRemove)) await files.remove(file);
-    for (const file of containedIn(files.all).filter(mayRemove)) await files.remove(file);
+    for (const file of containedIn(files.all.slice(-RECENT_FILES)).filter(mayRemove))
+      await files.remove(file);
     return cutoff;
   }
 
@@ -180,21 +199,22 @@ export class Curator {
     return name;
   }
 
-  async #removeExcess(): Promise<void> {
+  /** Resolves to whether there was any. */
+  async #removeExcess(): Promise<boolean> {
     const { files, budget, mayRemove } = this.#parts;
     const excess = (await budget?.measure(files.all, this.#stateBytes)) ?? [];
     for (const file of excess.filter(mayRemove)) await files.remove(file);
+    return excess.length > 0;
   }
 
   /** Copies the files that this place lacks, newest first. */
   async #fill(
-    writer: SegmentWriter,
+    own: Timeline,
     cutoff: string | undefined,
     isInterrupted: () => boolean,
   ): Promise<void> {
     const { files, budget, origin, sources, clock, signal } = this.#parts;
     this.#nextFillMs = clock.now() + FILL_MS.retry;
-    const own = this.#timelineOf(writer);
     const isComplete = partsOf(own.start).index === 0 || own.start <= (cutoff ?? "");
     const oldest = own.links[0]?.file.from ?? own.head;
     const hasRoom = (): boolean => !budget || budget.usedBytes < budget.limitBytes / 2;

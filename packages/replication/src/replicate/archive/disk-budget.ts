@@ -5,23 +5,27 @@ import { ifExists, openFile, usesSystemPaths } from "@quorate/runtime/internal";
 import { belowEncryption } from "../backups/staged-file.ts";
 import type { HistoryFile } from "./history-names.ts";
 
-/** The log needs room for its entries, and for a new snapshot beside the last one. */
-const RESERVE = { bytes: 256 * 1024 * 1024, states: 3 };
+interface Limits {
+  readonly maxBytes: number;
+  /** The disk space to leave for other files, in bytes and in multiples of the state. */
+  readonly reserve: { readonly bytes: number; readonly states: number };
+}
 
-/** The room for a history in a directory: `maxBytes`, and half of what the log leaves of the disk. */
+/** The room for a history in a directory: `maxBytes`, and half of the disk beyond a reserve. */
 export class DiskBudget {
   usedBytes = 0;
   limitBytes: number;
   readonly #fileSystem: FileSystem;
   readonly #directory: string;
-  readonly #maxBytes: number;
+  readonly #limits: Limits;
   #sizes = new Map<string, number>();
 
-  constructor(fileSystem: FileSystem, directory: string, maxBytes: number) {
+  constructor(fileSystem: FileSystem, directory: string, limits: Limits) {
     // Opening an encrypted file would unwrap its key.
     this.#fileSystem = belowEncryption(fileSystem);
     this.#directory = directory;
-    this.limitBytes = this.#maxBytes = maxBytes;
+    this.#limits = limits;
+    this.limitBytes = limits.maxBytes;
   }
 
   /** Updates both sizes. Returns the first of `files`, as many as must be removed. */
@@ -34,9 +38,10 @@ export class DiskBudget {
       sizes.set(name, this.#sizes.get(name) ?? (await this.#sizeOf(name)));
     this.#sizes = sizes;
     const totalBytes = sizes.values().reduce((sum, bytes) => sum + bytes, 0);
-    const reserveBytes = RESERVE.bytes + RESERVE.states * stateBytes;
+    const { maxBytes, reserve } = this.#limits;
+    const reserveBytes = reserve.bytes + reserve.states * stateBytes;
     const spareBytes = (await this.#freeBytes()) + totalBytes - reserveBytes;
-    this.limitBytes = Math.max(0, Math.min(this.#maxBytes, spareBytes / 2));
+    this.limitBytes = Math.max(0, Math.min(maxBytes, spareBytes / 2));
     this.usedBytes = totalBytes;
     let count = 0;
     while (this.usedBytes > this.limitBytes) this.usedBytes -= sizes.get(files[count++]!.name)!;

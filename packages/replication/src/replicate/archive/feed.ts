@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/runtime";
+import { type Clock, pause } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options/internal";
 import { ReplicationError } from "../../replication-error.ts";
 import {
@@ -39,6 +39,8 @@ type Page = Extract<Reply, { kind: "feed" }>;
 
 /** A page ends with the batch that takes it past this size. */
 const PAGE_BYTES = 1024 * 1024;
+/** An attempt ends after this long. Its listings and downloads continue, and serve the next. */
+const SLOW_ATTEMPT_MS = 3 * ATTEMPT_MS;
 /** Each further call has a later time than this long ago, whichever member's clock it takes. */
 const CLOCK_MARGIN_MS = 2_000;
 
@@ -47,6 +49,8 @@ export class Feed {
   readonly #parts: Parts;
   /** The listing that has served the last reader that was behind. */
   #reader: HistoryReader | undefined;
+  /** The listings in progress, by their number of shelves. Readers that arrive together share one. */
+  readonly #listings = new Map<number, Promise<HistoryReader>>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -55,7 +59,8 @@ export class Feed {
   /** Makes one attempt, which waits for a change if there is none. Never rejects. */
   async serve(after: string | undefined, signal: AbortSignal | undefined): Promise<Reply> {
     try {
-      return await (after === undefined ? this.#first() : this.#next(after, signal));
+      const page = after === undefined ? this.#first() : this.#next(after, signal);
+      return await this.#within(SLOW_ATTEMPT_MS, page, signal);
     } catch (error) {
       const message = messageOf(error);
       if (error instanceof ReplicationError && error.code === "history-missing")
@@ -69,7 +74,7 @@ export class Feed {
     const { epoch } = partsOf(this.#parts.recent.head);
     const isBeyond = (mark: string): boolean =>
       partsOf(mark).epoch === epoch && partsOf(mark).index > after;
-    const segment = await this.#beyond(isBeyond).catch(() => undefined);
+    const segment = await this.#within(ATTEMPT_MS, this.#beyond(isBeyond)).catch(() => undefined);
     if (!segment || segment instanceof HistoryReader) return undefined;
     let upTo = partsOf(segment.from).index;
     if (upTo > after) return undefined;
@@ -83,11 +88,26 @@ export class Feed {
     return upTo > after ? { rounds, upTo } : undefined;
   };
 
+  async #within<Result>(ms: number, work: Promise<Result>, signal?: AbortSignal): Promise<Result> {
+    const late = pause(this.#parts.clock, ms, [signal], work).then((): never => {
+      throw new Error(`the stored history has not been read within ${ms} ms`);
+    });
+    return Promise.race([work, late]);
+  }
+
+  #list(shelves: readonly Shelf[]): Promise<HistoryReader> {
+    const { recent, origin } = this.#parts;
+    return this.#listings.getOrInsertComputed(shelves.length, async (key) => {
+      this.#reader = await HistoryReader.open(shelves, recent.start, origin());
+      this.#listings.delete(key);
+      return this.#reader;
+    });
+  }
+
   async #first(): Promise<Page> {
-    const { recent, shelves, origin, catchUp } = this.#parts;
+    const { shelves, catchUp } = this.#parts;
     await catchUp(ATTEMPT_MS);
-    const { start } = (await HistoryReader.open(shelves().at(-1)!, recent.start, origin()))
-      .timeline;
+    const { start } = (await this.#list(shelves().at(-1)!)).timeline;
     const segment = await this.#beyond((mark) => mark > start);
     if (segment instanceof HistoryReader)
       throw new Error("the start of the history has just expired");
@@ -135,11 +155,12 @@ export class Feed {
     if (found) return found;
     let reader: HistoryReader | undefined;
     for (const group of shelves()) {
-      reader = this.#reader = await HistoryReader.open(group, recent.start, origin());
+      reader = await this.#list(group);
       const segment = await reader.beyond(isBeyond, PAGE_BYTES);
       if (segment) return segment;
     }
-    return reader!;
+    if (reader!.store === origin().store && isBeyond(reader!.timeline.head)) return reader!;
+    throw new Error("the records have left the memory since the history was listed");
   }
 
   #page(after: string, { records }: Segment): Page {

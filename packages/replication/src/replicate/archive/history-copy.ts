@@ -65,8 +65,8 @@ export class HistoryCopy implements RecordConsumer {
   added({ replacement }: HistoryRecord): void {
     const { replica, recent, isContinuous } = this.#parts;
     if (replacement) {
-      this.#installed?.release();
-      this.#installed = this.#writer || !isContinuous ? replica.freeze() : undefined;
+      this.#dropInstalled();
+      if (this.#writer || !isContinuous) this.#installed = replica.freeze();
       this.restarted();
     } else if (recent.addedBytes >= this.#fullAtBytes) {
       this.#fullAtBytes = recent.addedBytes + SEGMENT_BYTES;
@@ -114,7 +114,7 @@ export class HistoryCopy implements RecordConsumer {
         Math.min(CURATE_MS, keepMs / 8),
       ),
     ]);
-    this.#installed?.release();
+    this.#dropInstalled();
     await this.#enqueue(async () => {});
   }
 
@@ -125,6 +125,7 @@ export class HistoryCopy implements RecordConsumer {
       if (signal.aborted || !isActive()) {
         this.#writer = undefined;
         this.#problems.clear();
+        if (this.#parts.isContinuous) this.#dropInstalled();
         return;
       }
       const startedMs = clock.now();
@@ -135,10 +136,18 @@ export class HistoryCopy implements RecordConsumer {
     });
   }
 
+  #dropInstalled(): void {
+    this.#installed?.release();
+    this.#installed = undefined;
+  }
+
   async #open(): Promise<SegmentWriter> {
     const { files, mayRemove } = this.#parts;
     await files.load(mayRemove);
-    const writer = (this.#writer = new SegmentWriter(this.#parts));
+    const writer = (this.#writer = new SegmentWriter({
+      ...this.#parts,
+      onSkip: () => this.restarted(),
+    }));
     this.restarted();
     return writer;
   }
@@ -155,10 +164,12 @@ export class HistoryCopy implements RecordConsumer {
     }
   }
 
-  /** Stores the records, and returns the writer if it has reached the replica. */
+  /** Stores the records, and returns the writer unless the replica has yet to catch up with it. */
   async #written(): Promise<SegmentWriter | undefined> {
     await this.#write(this.#parts.isContinuous);
-    return this.#writer && this.#parts.recent.has(this.#writer.written) ? this.#writer : undefined;
+    return this.#writer && this.#writer.written <= this.#parts.recent.head
+      ? this.#writer
+      : undefined;
   }
 
   async #attempt(work: string, run: () => Promise<void>): Promise<void> {

@@ -22,6 +22,8 @@ export interface HistoryLimits {
   readonly maxBytes: number;
 }
 
+export const DEFAULT_KEEP_MS = 345_600_000;
+
 const LIMITS_RULE = is.options<HistoryOptions>({
   keepMs: is.integer({ min: 1_000 }),
   maxBytes: is.integer({ min: 1 }),
@@ -30,6 +32,6 @@ export const HISTORY_OPTION_RULE: Rule = { ...LIMITS_RULE, ...is.either(is.boole
 
 export function historyLimits(given: boolean | HistoryOptions): HistoryLimits | undefined {
   if (given === false) return undefined;
-  const { keepMs = 345_600_000, maxBytes = 4 * 2 ** 30 } = given === true ? {} : given;
+  const { keepMs = DEFAULT_KEEP_MS, maxBytes = 4 * 2 ** 30 } = given === true ? {} : given;
   return { keepMs, maxBytes };
 }

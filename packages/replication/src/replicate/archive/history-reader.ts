@@ -26,7 +26,7 @@ export class HistoryReader {
   readonly #head: string;
   readonly #origin: Origin;
   /** The last files, least recently used first. */
-  readonly #cache = new Map<ShelvedFile, readonly HistoryRecord[]>();
+  readonly #cache = new Map<ShelvedFile, Promise<readonly HistoryRecord[]>>();
 
   private constructor(shelves: readonly Shelf[], head: string, origin: Origin) {
     this.#shelves = shelves;
@@ -117,9 +117,9 @@ export class HistoryReader {
     return sliceOf({ from: file.from, records: all.slice(0, end) }, isBeyond, maxBytes);
   }
 
-  async #recordsIn(file: ShelvedFile): Promise<readonly HistoryRecord[]> {
+  #recordsIn(file: ShelvedFile): Promise<readonly HistoryRecord[]> {
     const cache = this.#cache;
-    const records = cache.get(file) ?? (await readRecords(file));
+    const records = cache.get(file) ?? readRecords(file);
     cache.delete(file);
     cache.set(file, records);
     if (cache.size > CACHED_FILES) cache.delete(cache.keys().next().value!);

@@ -2,6 +2,7 @@ import type { File, FileSystem } from "@quorate/runtime";
 import { UNFINISHED } from "@quorate/runtime/objects/internal";
 import { openFile } from "@quorate/runtime/internal";
 import type { BackupStore } from "../backups/backup-store.ts";
+import { firstWhere } from "../history/record.ts";
 import { type HistoryFile, nameOf, parseFiles } from "./history-names.ts";
 import { type Shelf, shelfOf, type ShelvedFile } from "./shelf.ts";
 
@@ -10,7 +11,8 @@ export class OwnFiles {
   readonly shelf: Shelf;
   readonly #store: BackupStore;
   readonly #fileSystem: FileSystem;
-  readonly #files = new Map<string, ShelvedFile>();
+  /** Sorted by name. */
+  #files: ShelvedFile[] = [];
 
   constructor(title: string, store: BackupStore, fileSystem: FileSystem) {
     this.shelf = shelfOf(title, store, fileSystem);
@@ -20,7 +22,7 @@ export class OwnFiles {
 
   /** In the order of their ends. */
   get all(): ShelvedFile[] {
-    return [...this.#files.keys()].sort().map((name) => this.#files.get(name)!);
+    return [...this.#files];
   }
 
   /**
@@ -28,9 +30,7 @@ export class OwnFiles {
    */
   async load(mayRemove: (file: HistoryFile) => boolean): Promise<void> {
     const names = await this.#store.list();
-    this.#files.clear();
-    for (const file of parseFiles(names))
-      this.#files.set(file.name, { ...file, shelf: this.shelf });
+    this.#files = parseFiles(names).map((file) => ({ ...file, shelf: this.shelf }));
     const unfinished = names.filter((name) => name.endsWith(UNFINISHED));
     for (const file of parseFiles(unfinished.map((name) => name.slice(0, -UNFINISHED.length))))
       if (mayRemove(file)) await this.#store.remove(file.name + UNFINISHED);
@@ -39,16 +39,25 @@ export class OwnFiles {
   /** Does nothing if the file exists. */
   async put(file: Omit<HistoryFile, "name">, write: (file: File) => Promise<void>): Promise<void> {
     const name = nameOf(file);
-    if (this.#files.has(name)) return;
+    if (this.#files[this.#indexFor(name)]?.name === name) return;
     await this.#store.put(name, async (path) => {
       await using created = await openFile(this.#fileSystem, path, { create: "new" });
       await write(created);
     });
-    this.#files.set(name, { ...parseFiles([name])[0]!, shelf: this.shelf });
+    this.#replace(name, { ...parseFiles([name])[0]!, shelf: this.shelf });
   }
 
   async remove({ name }: HistoryFile): Promise<void> {
     await this.#store.remove(name);
-    this.#files.delete(name);
+    this.#replace(name);
+  }
+
+  #replace(name: string, ...files: ShelvedFile[]): void {
+    const at = this.#indexFor(name);
+    this.#files.splice(at, Number(this.#files[at]?.name === name), ...files);
+  }
+
+  #indexFor(name: string): number {
+    return firstWhere(this.#files, (file) => file.name >= name);
   }
 }

@@ -13,7 +13,8 @@ export function cutoffOf(
   keepMs: number,
 ): string | undefined {
   const state = states.findLast(({ to }) => partsOf(to).timeMs <= nowMs - keepMs);
-  const link = links.findLast(({ to }) => partsOf(to).timeMs <= nowMs - 2 * keepMs);
+  const firstKept = links.findIndex(({ to }) => partsOf(to).timeMs > nowMs - 2 * keepMs);
+  const link = firstKept === -1 ? links.at(-1) : links[firstKept - 1];
   return [state, link]
     .flatMap((found) => found?.to ?? [])
     .sort()

@@ -8,6 +8,8 @@ interface Parts {
   readonly recent: RecentRecords;
   readonly files: OwnFiles;
   readonly origin: () => Origin;
+  /** Called when records have left the memory before they were written. */
+  readonly onSkip: () => void;
 }
 
 /** A segment is full at this size, before its compression. */
@@ -51,6 +53,7 @@ export class SegmentWriter {
       if (!recent.has(this.written)) {
         this.written = recent.start;
         this.cut();
+        this.#parts.onSkip();
         continue;
       }
       const { written } = this;

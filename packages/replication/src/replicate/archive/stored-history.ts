@@ -46,8 +46,12 @@ export interface HistoryStatus {
   readonly backupLagMs: number | undefined;
 }
 
-/** Time that a stop gives the location of the backups. */
-const LAST_UPLOAD_MS = 2_000;
+/** The log needs room for its entries, and for a new snapshot beside the last one. */
+const LOG_RESERVE = { bytes: 256 * 1024 * 1024, states: 3 };
+/** A directory of backups needs room for the next one. */
+const LOCATION_LIMITS = { maxBytes: Infinity, reserve: { bytes: 0, states: 1 } };
+/** Time that a stop gives the location of the backups: for the last calls, and to end its requests. */
+const STOP_MS = { upload: 2_000, abort: 500 };
 /** A longer lag is reported as a problem. */
 const MAX_LAG_MS = 60_000;
 
@@ -64,7 +68,7 @@ export class StoredHistory {
   readonly #stopServing: Unsubscribe;
   /** By the store ID and the cluster ID, which change only at the start or a restore. */
   readonly #origins = new Map<string, Origin>();
-  #running: Promise<unknown> = Promise.resolve();
+  #running: (Promise<void> | undefined)[] = [];
   #notLeadingAtMs: number;
 
   constructor({ keepMs, maxBytes }: HistoryLimits, parts: Parts) {
@@ -81,7 +85,7 @@ export class StoredHistory {
     );
     this.#parts = parts;
     this.#notLeadingAtMs = clock.now();
-    this.#budget = new DiskBudget(dataFileSystem, directory, maxBytes);
+    this.#budget = new DiskBudget(dataFileSystem, directory, { maxBytes, reserve: LOG_RESERVE });
     this.#local = new HistoryCopy({
       ...shared,
       files,
@@ -89,6 +93,7 @@ export class StoredHistory {
       sources: () => this.#memberShelves,
       isActive: () => replica.version > 0 && replica.isConverted && !!log.status().clusterId,
       mayRemove: () => true,
+      needsStates: !backups,
       isContinuous: false,
       warningCode: "QUORATE_HISTORY_FAILED",
     });
@@ -103,11 +108,14 @@ export class StoredHistory {
       this.#remote = new HistoryCopy({
         ...shared,
         files: uploads,
-        budget: isBucket(location) ? undefined : new DiskBudget(fileSystem, location, Infinity),
+        budget: isBucket(location)
+          ? undefined
+          : new DiskBudget(fileSystem, location, LOCATION_LIMITS),
         sources: () => [this.#localShelf, ...this.#memberShelves],
         isActive: () => this.#isLeader() && schedule.mayDelete !== undefined,
         mayRemove: ({ store, cluster }) =>
           store === origin().store && !!schedule.mayDelete?.(cluster),
+        needsStates: true,
         isContinuous: true,
         warningCode: "QUORATE_BACKUP_FAILED",
       });
@@ -118,7 +126,7 @@ export class StoredHistory {
   }
 
   start(): void {
-    this.#running = Promise.all([this.#local.run(), this.#remote?.run()]);
+    this.#running = [this.#local.run(), this.#remote?.run()];
   }
 
   /** Lists all shelves, for the history up to now. */
@@ -143,14 +151,16 @@ export class StoredHistory {
 
   /** Gives the last calls to the backups. */
   async finishUploads(): Promise<void> {
-    if (this.#remote) await pause(this.#parts.clock, LAST_UPLOAD_MS, [], this.#remote.flush());
+    if (this.#remote) await pause(this.#parts.clock, STOP_MS.upload, [], this.#remote.flush());
   }
 
-  /** Resolves once nothing writes to the node's directory any more. */
   async stop(): Promise<void> {
     this.#stopServing();
     this.#stopping.abort();
-    await this.#running;
+    const [local, remote] = this.#running;
+    await local;
+    // A mounted directory may hang.
+    if (remote) await pause(this.#parts.clock, STOP_MS.abort, [], remote);
   }
 
   get #origin(): Origin {

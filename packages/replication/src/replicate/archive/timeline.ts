@@ -5,7 +5,7 @@
  * or a restore has lost. The search therefore goes back from the newest mark: the file that follows
  * such a loss starts before it, and so hides it.
  */
-import { placeOf } from "../entries/position.ts";
+import { partsOf, placeOf } from "../entries/position.ts";
 import { firstWhere, type IsBeyond } from "../history/record.ts";
 import type { HistoryFile, Origin } from "./history-names.ts";
 
@@ -100,7 +100,11 @@ function linksTo<File extends HistoryFile>(
     while (unseen.length > 0 && unseen.at(-1)!.to >= to) covering.unshift(unseen.pop()!);
     covering = covering.filter(({ from }) => from < to);
     const same = covering.filter((file) => file.cluster === cluster);
-    const candidates = same.length > 0 ? same : covering;
+    // The first file of a cluster that has restored an earlier mark spans all later ones.
+    const candidates =
+      same.length > 0
+        ? same
+        : covering.filter((file) => partsOf(file.to).epoch === partsOf(to).epoch);
     if (candidates.length > 0) {
       const file = candidates.reduce(better);
       links.push({ file, to });

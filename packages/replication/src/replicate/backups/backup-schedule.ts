@@ -99,6 +99,14 @@ export class BackupSchedule {
     return { ...this.#metrics };
   }
 
+  /** On the leader, the time since the newest backup was last known to be current. Otherwise 0. */
+  get lagMs(): number {
+    const { backupTimestampMs } = this.#metrics;
+    return this.#isLeader && backupTimestampMs
+      ? Math.max(0, this.#parts.peers.timeMs - backupTimestampMs)
+      : 0;
+  }
+
   explain(): string[] {
     const { log, peers } = this.#parts;
     const { leader } = log.status();

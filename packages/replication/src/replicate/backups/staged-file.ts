@@ -69,8 +69,12 @@ export class StagedFile {
 }
 
 /** Removes the staged files that a crash has left, with their temporary files. Never rejects. */
-export async function removeStagedFiles(fileSystem: FileSystem, directory: string): Promise<void> {
-  for (const name of await fileSystem.list(directory).catch(() => []))
+export async function removeStagedFiles(
+  fileSystem: FileSystem,
+  directory: string,
+  names: readonly string[],
+): Promise<void> {
+  for (const name of names)
     if (STAGED.test(name)) await fileSystem.remove(join(directory, name)).catch(() => {});
 }
 

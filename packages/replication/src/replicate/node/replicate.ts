@@ -14,10 +14,13 @@ import { startRunningMember } from "../../member/start-member.ts";
 import { validate } from "../../replication-error.ts";
 import type { Replicated } from "../api/replicated.ts";
 import {
+  DEFAULT_KEEP_MS,
   HISTORY_OPTION_RULE,
   historyLimits,
   type HistoryOptions,
 } from "../archive/history-options.ts";
+import { removeHistory } from "../archive/leftovers.ts";
+import { HISTORY_DIRECTORY } from "../archive/shelf.ts";
 import { BACKUP_OPTIONS_RULE, type BackupOptions } from "../backups/backup-schedule.ts";
 import { removeStagedFiles } from "../backups/staged-file.ts";
 import {
@@ -212,7 +215,14 @@ export async function replicateWith<
         { ...memberOptions, log },
         { ...injected, consensus, machine },
       );
-      await removeStagedFiles(fileSystem, settings.directory);
+      const { directory } = settings;
+      const names = await fileSystem.list(directory).catch((): string[] => []);
+      await removeStagedFiles(fileSystem, directory, names);
+      if (!history && names.includes(HISTORY_DIRECTORY)) {
+        // An option that is missing may have been forgotten, so the window stays.
+        const upToMs = given.history === false ? Infinity : clock.wallTime() - DEFAULT_KEEP_MS;
+        await removeHistory(fileSystem, directory, upToMs).catch(() => {});
+      }
       return member;
     }),
   );

@@ -254,7 +254,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<unknown, A, Q, St
       idempotencyKeys: this.#replica.keys.size,
       clients: server?.clients ?? 0,
       historyBytes: history?.bytes ?? 0,
-      backupLagMs: history?.backupLagMs ?? 0,
+      backupLagMs: history ? (history.backupLagMs ?? 0) : (backups?.lagMs ?? 0),
     };
     return describeMetrics(metrics, (writer) => {
       writer.include(ofMember);

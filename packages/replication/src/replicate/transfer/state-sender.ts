@@ -211,7 +211,9 @@ export class StateSender {
       }
     }
     return {
-      ...(keepsHistory && { timeMs: Math.max(this.#replica.timeMs, peers.timeMs) }),
+      ...((keepsHistory || effects.isRestored) && {
+        timeMs: Math.max(this.#replica.timeMs, peers.timeMs),
+      }),
       ...effects,
       history: storeId,
       parts,
