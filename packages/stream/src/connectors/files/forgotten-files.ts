@@ -20,7 +20,7 @@ export function isListSplit(split: string): boolean {
 /** Tells an old copy of a file that was read from a file that no run has seen. */
 export class ForgottenFiles {
   /** The latest modification time of a dropped file that was not a log. */
-  exportsUpToMs = -Infinity;
+  exportsUpToMs: number = -Infinity;
   #earlierAtMs = -Infinity;
   readonly #logs = new Map<string, number>();
 
