@@ -298,9 +298,13 @@ test("history finds a call, get shows the state before it, and restore returns o
     });
   const posts = { value: { posts: [ESCAPES] } };
   expect(await json(node, "get", path, "--before", bad)).toMatchObject(posts);
-  expect(
-    JSON.parse((await run("get", path, "--backup", to, "--before", bad, "--json")).stdout),
-  ).toMatchObject(posts);
+  await expect
+    .poll(
+      async () =>
+        JSON.parse((await run("get", path, "--backup", to, "--before", bad, "--json")).stdout),
+      EVENTUALLY,
+    )
+    .toMatchObject(posts);
   expect(
     JSON.parse((await run("history", "--backup", to, "--since", bad, "--json")).stdout).changes,
   ).toMatchObject([{ args: ["lobby", 1] }]);

@@ -22,7 +22,7 @@ it("each change reaches the sink once, through failures within a round and a lat
         if (failing.delete(textOf(change))) throw new Error("planned");
         return textOf(change);
       })
-      .to(sink);
+      .to(sink, "out");
     const run = runPipeline(pipeline, {
       checkpoints,
       restart: { delayMs: () => 1 },
@@ -79,5 +79,7 @@ it("a position that the cluster does not have ends the run as position-lost", as
   const { value } = await one.client.changes()[Symbol.asyncIterator]().next();
   const source = replicateSource(other.client, { after: value.position });
   const results = createPipeline().from(source).results({ checkpoints: memoryCheckpoints() });
-  await expect(Array.fromAsync(results)).rejects.toMatchObject({ code: "position-lost" });
+  await expect(Array.fromAsync(results)).rejects.toMatchObject({
+    cause: { code: "position-lost" },
+  });
 });

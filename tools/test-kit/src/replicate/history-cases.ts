@@ -428,9 +428,9 @@ function continuousCases(consensus: Consensus): void {
     const [notice] = await read(b, 1, before[3].position);
     expect(notice).toMatchObject({ kind: "restored", to: before[3].position, path: [] });
     expect(await read(b, 5)).toEqual([...before, notice]);
-    const moment = { position: before[1].position };
+    const moment = { position: before[1].position, isBefore: true };
     expect(await operate(B, "getAt", { moment, path: ["soup"], limit: 1 })).toMatchObject({
-      value: 999,
+      value: 1_000,
     });
   });
 

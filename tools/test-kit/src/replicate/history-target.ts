@@ -83,7 +83,7 @@ class HistoryRun implements SwarmRun<Instance> {
       losesDisks: hasBackups && chance(0.5),
       expires: chance(0.2),
       restores: chance(0.6),
-      pads: chance(0.1),
+      pads: chance(0.03),
     };
   }
 

@@ -218,14 +218,17 @@ export class Curator {
     const isComplete = partsOf(own.start).index === 0 || own.start <= (cutoff ?? "");
     const oldest = own.links[0]?.file.from ?? own.head;
     const hasRoom = (): boolean => !budget || budget.usedBytes < budget.limitBytes / 2;
-    if (isComplete || (own.start === oldest && !hasRoom())) return;
+    const stored = new Set(own.states.map(({ to }) => to));
+    const replaced = own.links.flatMap(({ file }) => (file.kind === "replaced" ? file.to : []));
+    const unstored = new Set(this.#hasRoomForState ? replaced : []).difference(stored);
+    if (unstored.size === 0 && (isComplete || (own.start === oldest && !hasRoom()))) return;
     const { timeline, failures } = await HistoryReader.open(sources(), own.head, origin());
     const missing = [
       ...timeline.links
         .filter(({ file, to }) => !own.covers(file.from, to))
         .map(({ file }) => file),
       ...timeline.states.filter(
-        ({ to }) => to <= own.start && !own.states.some((state) => state.to === to),
+        ({ to }) => unstored.has(to) || (to <= own.start && !stored.has(to)),
       ),
     ];
     for (const file of missing.sort((a, b) => (a.name < b.name ? 1 : -1))) {
