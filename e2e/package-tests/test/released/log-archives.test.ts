@@ -16,3 +16,13 @@ it.each(releases("log-archives"))(
     expect((await readLogs(root)).toSorted()).toEqual(["a", "b", "c"]);
   },
 );
+
+it.each(releases("forgotten-logs"))(
+  "a checkpoint of $release does not read the backup of a log that it has dropped",
+  async (recording) => {
+    const { readLogs } = await import(join(recording.folder, "program.mjs"));
+    const root = await storedData(recording);
+    await appendFile(join(root, "logs/a.log"), "new\n");
+    expect(await readLogs(root)).toEqual(["new"]);
+  },
+);

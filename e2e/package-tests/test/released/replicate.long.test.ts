@@ -215,3 +215,24 @@ describe.each(releases("restarted-replicate"))("a log of $release", (recording) 
     expect(await second.read((state) => state.ids)).toEqual([1, 2, 3]);
   });
 });
+
+describe.each(releases("replicate-history"))("a history that $release wrote", (recording) => {
+  it.each(["node", "new"])("is read and restored from the directory %s", async (name) => {
+    const { options } = await import(join(recording.folder, "program.mjs"));
+    const stored = await storedData(recording);
+    await using node = await raft.replicate(options(stored, name));
+    expect(await node.read(({ stock }) => stock)).toEqual({ tea: 1, rice: 2, milk: 0, salt: 3 });
+    const changes = [];
+    const after = await readFile(join(stored, "position"), "utf8");
+    for await (const change of node.changes({ after })) if (changes.push(change) === 7) break;
+    expect(changes).toMatchObject([
+      { action: "addLater" },
+      { args: ["rice", 2], timer: "rice", events: [{ topic: "added", event: "rice" }] },
+      { kind: "migrated", version: 2 },
+      { args: ["tea", 1_000] },
+      { kind: "restored", path: ["stock", "tea"] },
+      { kind: "restored", path: [] },
+      { args: ["salt", 3] },
+    ]);
+  });
+});

@@ -2,7 +2,7 @@
 import { type Clock, pause } from "@quorate/runtime";
 import { ByteReader } from "../../core/byte-reader.ts";
 import { ReplicationError } from "../../replication-error.ts";
-import { readBackup, type StoredBackup } from "../backups/backup-file.ts";
+import { readBackup, recentClients, type StoredBackup } from "../backups/backup-file.ts";
 import { mergeShapes } from "../definition/shape.ts";
 import { type Declaration, decodeEntry, OUTCOME, type Round } from "../entries/entry.ts";
 import { markIn, ordinalIn, partsOf, placeOf, timeIn } from "../entries/position.ts";
@@ -37,6 +37,7 @@ export class Replay {
   #stored: StoredBackup;
   readonly #timers: Timers;
   readonly #keys: StoredKeys;
+  readonly #sequences: Map<string, number>;
 
   /** @param stored Must have a mark. */
   constructor(stored: StoredBackup) {
@@ -44,6 +45,7 @@ export class Replay {
     this.#stored = stored;
     this.#timers = new Timers({ actions: new Map() }, stored.timers);
     this.#keys = new StoredKeys(stored.keys);
+    this.#sequences = new Map(stored.sequences);
   }
 
   static async of({ shelf, name }: ShelvedFile): Promise<Replay> {
@@ -63,7 +65,11 @@ export class Replay {
     const mark = markIn(this.place);
     if (this.place === placeOf(stored.mark!)) return stored;
     const { index, timeMs } = partsOf(mark);
-    const contents = { timers: this.#timers.all(), keys: this.#keys.all() };
+    const contents = {
+      timers: this.#timers.all(),
+      keys: this.#keys.all(),
+      sequences: recentClients(this.#sequences),
+    };
     return { ...stored, ...contents, mark, index, createdAtMs: timeMs, lastChange: undefined };
   }
 
@@ -77,7 +83,10 @@ export class Replay {
 
   #applyRound({ batches }: Round, upTo: number, onCall: OnCall | undefined): void {
     let ordinal = ordinalBefore(batches);
-    for (const [at, { outcomes, writes, timers, timeMs, keys }] of batches.entries()) {
+    for (const [
+      at,
+      { caller, sequence, outcomes, writes, timers, timeMs, keys },
+    ] of batches.entries()) {
       const reader = new ByteReader(writes);
       for (let call = 0, next = 0; call < outcomes.length; call++) {
         if (outcomes[call]! & OUTCOME.isListed) ordinal++;
@@ -87,6 +96,8 @@ export class Replay {
         for (; timers[next]?.[0] === call; next++) this.#timers.apply(timers[next]![1]);
       }
       this.#keys.apply(timeMs, keys);
+      this.#sequences.delete(caller);
+      this.#sequences.set(caller, sequence);
     }
   }
 

@@ -7,6 +7,7 @@ import { ReplicationError, validate } from "../../replication-error.ts";
 import type { TimerInfo } from "../definition/contexts.ts";
 import { UNUSED_DEFINITION_RULES } from "../definition/definition.ts";
 import { digest, placeOf, positionOf } from "../entries/position.ts";
+import { CLIENT_PREFIX } from "../protocol/client-protocol.ts";
 import type { VersionedState } from "../replica/migration.ts";
 import type { FrozenReplica } from "../replica/replica.ts";
 import { decodeImage, encodeImage } from "../replica/state-image.ts";
@@ -55,6 +56,15 @@ export async function openBackup<D extends { readonly state: unknown }>(
   return { state, version, createdAtMs, index, position, timers: listTimers(sorted) };
 }
 
+/** The entry that installs a backup has room for the sequence numbers of this many clients. */
+const MAX_CLIENTS = 5_000;
+
+/** Only a client outlives its cluster, and so can retry a batch after a restore. */
+export function recentClients(sequences: VersionedState["sequences"]): Map<string, number> {
+  const clients = [...(sequences ?? [])].filter(([caller]) => caller.startsWith(CLIENT_PREFIX));
+  return new Map(clients.slice(-MAX_CLIENTS));
+}
+
 /** Writes a backup to an empty file. */
 export function writeBackup(
   file: File,
@@ -70,6 +80,7 @@ export function writeBackup(
     index,
     mark,
     history: storeId,
+    sequences: recentClients(contents.sequences),
     lastChange,
   };
   const chunks = async function* (): AsyncIterable<Uint8Array> {
@@ -89,8 +100,19 @@ export function readBackup(
   return withVerified(fileSystem, path, async (body) => {
     const { header, ...contents } = await decodeImage("backup", body.read());
     const { version, declared, shape, createdAtMs, index, mark, lastChange } = header as Header;
-    const storeId = (header as Header).history;
-    return { ...contents, version, declared, shape, createdAtMs, index, mark, storeId, lastChange };
+    const { history: storeId, sequences } = header as Header;
+    return {
+      ...contents,
+      version,
+      declared,
+      shape,
+      createdAtMs,
+      index,
+      mark,
+      storeId,
+      lastChange,
+      sequences,
+    };
   });
 }
 

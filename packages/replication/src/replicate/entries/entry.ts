@@ -173,6 +173,8 @@ export interface InstallEffects {
   readonly timeMs?: number;
   /** Replaces the epoch of the marks. Release 0.3.0 ignores it. */
   readonly epoch?: number;
+  /** The last batches that a backup has, so that no client repeats one. Release 0.3.0 ignores it. */
+  readonly sequences?: ReadonlyMap<string, number> | undefined;
   /** The place that the state had. Absent for a backup of release 0.3.0. */
   readonly restoredTo?: string | undefined;
   /** Replicas keep their state, and also their timers unless the transfer has parts. */

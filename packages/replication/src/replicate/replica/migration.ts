@@ -25,6 +25,8 @@ export interface VersionedState extends Lineage {
   readonly version: number;
   readonly timers: readonly ScheduledCall[];
   readonly keys?: readonly StoredKey[] | undefined;
+  /** Same as in `Progress`. Backups of release 0.3.0 have none. */
+  readonly sequences?: ReadonlyMap<string, number> | undefined;
   /** The names of the declared properties. Release 0.2.0 recorded none. */
   readonly declared: readonly string[] | undefined;
   /** Their paths and kinds. Release 0.3.0 recorded none. */
@@ -67,12 +69,13 @@ export async function migrate(
     const kept = declared.filter((name) =>
       [program.state, result].some((one) => Object.hasOwn(one, name)),
     );
-    const { storeId, mark, keys } = old;
+    const { storeId, mark, keys, sequences } = old;
     const shape = old.shape && migratedShape(program, result, old.shape);
     return {
       storeId,
       mark,
       keys,
+      sequences,
       state: result,
       version: program.version,
       timers,

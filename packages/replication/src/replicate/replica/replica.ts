@@ -255,6 +255,7 @@ export class Replica implements StateMachine {
       ...lineage,
       timers: this.#timers.all(),
       keys: this.#keys.all(),
+      sequences: new Map(this.#progress.sequences),
     };
   }
 
@@ -488,6 +489,8 @@ export class Replica implements StateMachine {
     this.#state = state;
     if (timers) this.#timers = new Timers(this.#program, timers as ScheduledCall[]);
     if (isRestored) this.#keys = new StoredKeys(keys);
+    for (const [caller, sequence] of install.sequences ?? [])
+      progress.sequences.set(caller, Math.max(sequence, this.lastSequenceOf(caller)));
     if (isRestored || this.version > 0) progress.lastChange = install.lastChange ?? id;
     if (install.history !== undefined) progress.history = install.history;
     Object.assign(progress, { version, declared, shape }, isRestored && { isRestored });

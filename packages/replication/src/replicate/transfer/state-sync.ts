@@ -171,7 +171,7 @@ export class StateSync {
 
   #restored(backup: VersionedState): StateToSend {
     const { state, timers, version, declared, storeId = this.#parts.caller, lastChange } = backup;
-    const { keys, shape, mark } = backup;
+    const { keys, shape, mark, sequences } = backup;
     const lastEpoch = Math.max(this.#replica.epoch, mark ? partsOf(mark).epoch : 0);
     const origin = {
       epoch: nextEpoch(lastEpoch, this.#parts.peers.timeMs),
@@ -187,6 +187,7 @@ export class StateSync {
       storeId,
       lastChange,
       ...origin,
+      ...(sequences?.size && { sequences }),
       isRestored: true,
     };
   }
@@ -230,7 +231,11 @@ export class StateSync {
     if (readiness.isStopped) return undefined;
     try {
       const took = (durationMs: number): void => peers.migrationTook(durationMs);
-      const { mark: _, ...migrated } = await migrate(program, old, peers.timeMs, clock, took);
+      const {
+        mark: _,
+        sequences: __,
+        ...migrated
+      } = await migrate(program, old, peers.timeMs, clock, took);
       const keepsTimers = migrated.timers === old.timers;
       return { ...migrated, keepsState: !program.migrate, keepsTimers };
     } catch (error) {
