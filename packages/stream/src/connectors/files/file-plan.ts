@@ -166,8 +166,10 @@ function claims(
     // A position without content stays with its file, or else with its name.
     for (const known of emptyById.get(entry.id) ?? []) {
       const isFollowed = isSelected || isLog(known) || file.logs.length > 0;
+      // A log that was renamed is no copy, whatever it starts with.
+      const isRenamed = !known.position.isRotated && isLog(known) && file.logs.includes(known.name);
       if (isFollowed && isSameFile(entry, known.position))
-        all.push({ file, known, position: file.start, rank: [0, 1] });
+        all.push({ file, known, position: file.start, rank: isRenamed ? [3, 0] : [0, 1] });
     }
     for (const known of emptyByName.get(name) ?? []) {
       if (isSelected || (known.position.isRotated && isSameFile(entry, known.position) !== false))

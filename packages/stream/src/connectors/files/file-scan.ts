@@ -404,7 +404,14 @@ function withoutMoving(
       ![file.name, ...file.logs].some((log) => logs.has(log)) &&
       !file.continues.some((split) => hidden.has(split)),
   );
-  return { ...changes, files, moving: hidden.union(found) };
+  // A log's new file waits for the copy of its old one, which shows whether a line was cut.
+  const continued = new Set(files.flatMap((file) => file.continues));
+  const moved = changes.loose.filter(
+    (file) => isLog(file) && found.has(file.split) && !continued.has(file.split),
+  );
+  const names = new Set(moved.map(({ name }) => name));
+  const ready = files.filter((file) => !names.has(file.name) || file.continues.length > 0);
+  return { ...changes, files: ready, moving: hidden.union(found) };
 }
 
 function haveSameFiles(before: Listing, after: Listing): boolean {

@@ -32,6 +32,8 @@ it.each([
   ["a log is truncated to its header between the scan and the read", simulateLogs, 53_048],
   ["a log is compressed while it still looks like another's copy", simulateLogs, 51_290],
   ["a longer archive of identical lines takes a deleted one's name", simulateLogs, 51_622],
+  ["a log is renamed to the name of a deleted, equal rotation", simulateLogs, 62_092],
+  ["a line is cut while the directory never rests", simulateLogs, 62_094],
   ["an export that was put aside starts like a replaced one", simulateDrops, 50_239],
 ])("no line is lost or repeated when %s", async (_title, scenario, seed) => {
   const warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
