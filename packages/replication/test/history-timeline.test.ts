@@ -104,26 +104,21 @@ test("with any files missing, a timeline has the remaining records and knows its
 test("expiry keeps the window whole, and removes all that precedes its state or twice the window", async () => {
   const windowsMs = fc.integer({ min: 1, max: 80 });
   await fc.assert(
-    fc.property(
-      oneCluster,
-      windowsMs,
-      fc.nat(40),
-      ({ files, marks, timelineOf }, keepMs, idleMs) => {
-        const nowMs = partsOf(marks.at(-1)!).timeMs + idleMs;
-        const ageOf = (mark: string): number => nowMs - partsOf(mark).timeMs;
-        const before = timelineOf(files);
-        const cutoff = cutoffOf(before, nowMs, keepMs);
-        const after = timelineOf(files.filter((file) => !isExpired(file, cutoff)));
-        const base = before.states.findLast(({ to }) => ageOf(to) >= keepMs)?.to;
-        for (const { file, to } of before.links) {
-          const isOld = to <= (base ?? "") || ageOf(to) >= 2 * keepMs;
-          if (to === file.to) expect(isExpired(file, cutoff)).toBe(isOld);
-        }
-        if (base === undefined || ageOf(base) >= 2 * keepMs) return;
-        expect(after.states[0]?.to).toBe(base);
-        expect(marks.filter((mark) => mark >= base && !canCompute(after, mark))).toEqual([]);
-      },
-    ),
+    fc.property(lineages, windowsMs, fc.nat(40), ({ files, marks, timelineOf }, keepMs, idleMs) => {
+      const nowMs = partsOf(marks.at(-1)!).timeMs + idleMs;
+      const ageOf = (mark: string): number => nowMs - partsOf(mark).timeMs;
+      const before = timelineOf(files);
+      const cutoff = cutoffOf(before, nowMs, keepMs);
+      const after = timelineOf(files.filter((file) => !isExpired(file, cutoff)));
+      const base = before.states.findLast(({ to }) => ageOf(to) >= keepMs)?.to;
+      for (const { file, to } of before.links) {
+        const isOld = to <= (base ?? "") || ageOf(to) >= 2 * keepMs;
+        if (to === file.to) expect(isExpired(file, cutoff)).toBe(isOld);
+      }
+      if (base === undefined || ageOf(base) >= 2 * keepMs) return;
+      expect(after.states[0]?.to).toBe(base);
+      expect(marks.filter((mark) => mark >= base && !canCompute(after, mark))).toEqual([]);
+    }),
   );
 });
 

@@ -6,7 +6,7 @@ import type { Flags } from "./command.ts";
 
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1e3, m: 60e3, h: 3_600e3, d: 86_400e3 };
 const TIME = /^(\d{4}-\d\d-\d\d)?[T ]?(?:(\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:\d\d)?)?$/;
-const FORMS = "a time such as 2027-01-09T16:17:05Z or 16:17, or an age such as 15m, 2h or 3d";
+const FORMS = "a time such as 2027-01-09T16:17:05Z or 16:17, an age such as 15m, 2h or 3d";
 
 /** Returns the moment that `--at` or `--before` names. */
 export function chosenMoment({ at, before }: Flags, words: string): Moment | undefined {
@@ -25,7 +25,11 @@ export function parseMoment(flag: string, text: string, words: string): Moment {
 export function parseTime(flag: string, text: string, words: string): number {
   const nowMs = Date.now();
   const timeMs = timeAt(text, nowMs);
-  if (!(timeMs >= 0)) throw usageError(`--${flag} ${describeValue(text)} must be ${FORMS}`, words);
+  if (!(timeMs >= 0))
+    throw usageError(
+      `--${flag} ${describeValue(text)} must be ${FORMS}${flag === "until" ? "" : ", or a whole position"}`,
+      words,
+    );
   if (timeMs <= nowMs || flag === "until") return timeMs;
   throw usageError(`--${flag} is ${new Date(timeMs).toISOString()}, which is in the future`, words);
 }

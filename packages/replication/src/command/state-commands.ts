@@ -114,5 +114,6 @@ export async function restoreTo(moment: Moment, flags: Flags): Promise<void> {
   const result = await callCluster(flags, "restoreAt", { moment, path });
   if (flags.json) return printLine(JSON.stringify(result));
   await printLine(`restored ${subject} to ${result.restored}`);
+  if (path.length > 0) await printLine("the timers and the rest of the state are unchanged");
   await printLine(`to undo that, repeat the command with --at ${result.replaced}`);
 }

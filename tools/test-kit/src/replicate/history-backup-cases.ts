@@ -4,7 +4,7 @@ import { FileSystemError } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { diskWith, TO } from "./backup-lab.ts";
 import { BACKED_UP, createHistoryLab, MINUTE, SHOP, SMALL_LOG, textOf } from "./history-lab.ts";
-import { A, B, D, PEERS, second, soupOf } from "./lab.ts";
+import { A, B, D, type Node, PEERS, second, soupOf } from "./lab.ts";
 
 export function continuousCases(consensus: Consensus): void {
   test("the loss of all disks loses only the last seconds, and readers continue across it", async () => {
@@ -128,6 +128,53 @@ export function continuousCases(consensus: Consensus): void {
       "buy 2",
       "restored",
     ]);
+  });
+
+  test("files that somebody removes from the location are replaced, and a restore reports a hole", async () => {
+    const { start, done, buyEach, clock, shared, disks, kill, warnings } =
+      createHistoryLab(consensus);
+    const options = { ...BACKED_UP, peers: [] };
+    const buySlowly = async (node: Node, counts: readonly number[]): Promise<void> => {
+      for (const count of counts) await buyEach(node, [count]).then(() => clock.advance(1_500));
+    };
+    const restore = async (lost: string, address: string): Promise<Node> => {
+      await kill(lost);
+      disks.set(address, diskWith(shared));
+      return start(address, options);
+    };
+    const files = async (): Promise<string[]> =>
+      (await shared.list(`${TO}/history`)).map((name) => `${TO}/history/${name}`);
+    const first = await start(A, options);
+    await buySlowly(first, [1, 2, 3]);
+    for (const path of await files()) await shared.remove(path);
+    await buySlowly(first, [4, 5, 6, 7, 8, 9, 10, 11]);
+    const next = await restore(A, B);
+    expect([await done(next.read(soupOf)), warnings("QUORATE_BACKUP_FAILED")]).toEqual([934, []]);
+    await clock.advance(5_000);
+    await buySlowly(next, [1, 2, 4]);
+    await shared.remove((await files()).at(-2)!);
+    expect(await done((await restore(B, D)).read(soupOf))).toBe(933);
+    expect(warnings("QUORATE_BACKUP_FAILED")).toEqual([
+      expect.stringContaining("gives only the state of"),
+    ]);
+  });
+
+  test("a client's retry does not repeat a call that the restored state has", async () => {
+    const { startAll, connect, done, buyEach, clock, loseAllDisks, network } =
+      createHistoryLab(consensus);
+    const nodes = await startAll(BACKED_UP);
+    await buyEach(nodes[0], [1]);
+    const client = await connect(PEERS, { timeoutMs: MINUTE });
+    await clock.advance(3_000);
+    // The last reply is lost.
+    const cutOff = (): void => PEERS.forEach((address) => network.partition(address, "client-1"));
+    for (const node of nodes) node.onChange(cutOff);
+    const call = client.actions.buy(10).catch(({ code }: { code: string }) => code);
+    await clock.advance(2_000);
+    await loseAllDisks();
+    network.heal();
+    const [b] = await startAll(BACKED_UP);
+    expect([await done(call), await done(b.read(soupOf))]).toEqual(["outcome-unknown", 989]);
   });
 
   test("a location that hangs does not hold up a stop", async () => {

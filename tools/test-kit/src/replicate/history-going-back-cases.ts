@@ -136,6 +136,7 @@ export function goingBackCases(consensus: Consensus): void {
       ["tenants", "9"],
       ["tenants", "8", "usage"],
       ["soup", "x"],
+      ["tenants", "7", "log", "0"],
     ])
       await expect(operate(A, "restoreAt", { moment, path })).rejects.toMatchObject({
         code: "invalid-option",

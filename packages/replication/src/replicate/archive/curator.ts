@@ -40,6 +40,8 @@ const STATES_PER_WINDOW = 4;
 /** The time between two searches for missing records, and after one that has failed. */
 const FILL_MS = { usual: 600_000, retry: 10_000 };
 
+/** A bucket lists 1,000 files in a request, so this costs one about every ten seconds. */
+const LISTING_MS_PER_FILE = 10;
 /** Only this many of the newest files are searched for tails that a segment has replaced. */
 const RECENT_FILES = 2_000;
 /** In a timeline, the name of the records that are not written yet. */
@@ -59,6 +61,7 @@ export class Curator {
   /** The name of the file that stands for the expired records after the last change. */
   #summary: string | undefined;
   #cutoff: string | undefined;
+  #nextListingMs = 0;
   #nextFillMs = 0;
   #interruptions = 0;
 
@@ -81,7 +84,11 @@ export class Curator {
     installed: FrozenReplica | undefined,
     write: () => Promise<SegmentWriter | undefined>,
   ): Promise<void> {
-    const { replica, clock } = this.#parts;
+    const { replica, files, clock } = this.#parts;
+    if (clock.now() >= this.#nextListingMs) {
+      if (await files.hasLostFiles()) this.interrupt();
+      this.#nextListingMs = clock.now() + LISTING_MS_PER_FILE * files.all.length;
+    }
     const interruptions = this.#interruptions;
     const isInterrupted = (): boolean => this.#interruptions !== interruptions;
     if (installed && this.#hasRoomForState) await this.#store(installed);

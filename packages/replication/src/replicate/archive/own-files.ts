@@ -36,6 +36,15 @@ export class OwnFiles {
       if (mayRemove(file)) await this.#store.remove(file.name + UNFINISHED);
   }
 
+  /** Lists the files again, and resolves to whether somebody else has removed any. */
+  async hasLostFiles(): Promise<boolean> {
+    const before = this.all;
+    const names = new Set(await this.#store.list());
+    const lost = new Set(before.filter(({ name }) => !names.has(name)));
+    this.#files = this.#files.filter((file) => !lost.has(file));
+    return lost.size > 0;
+  }
+
   /** Does nothing if the file exists. */
   async put(file: Omit<HistoryFile, "name">, write: (file: File) => Promise<void>): Promise<void> {
     const name = nameOf(file);

@@ -1,9 +1,10 @@
 /** Reads the history in a location of backups, without a cluster. */
+import { emitFailure } from "@quorate/runtime/internal";
 import { ReplicationError } from "../../replication-error.ts";
 import { readBackup, type StoredBackup } from "../backups/backup-file.ts";
 import type { BackupName } from "../backups/backup-names.ts";
 import { openStore, type StoreParts } from "../backups/backup-store.ts";
-import { LAST, markIn, partsOf } from "../entries/position.ts";
+import { LAST, markIn, partsOf, timeIn } from "../entries/position.ts";
 import { HistoryReader } from "./history-reader.ts";
 import { recordsAfter, Replay } from "./replay.ts";
 import { filesOn, historyIn, shelfOf } from "./shelf.ts";
@@ -42,6 +43,12 @@ export async function rollForward(
   } catch (error) {
     // The cluster was lost before it had stored a state after the missing records.
     if (!(error instanceof ReplicationError && error.code === "history-missing")) throw error;
+  }
+  const { head } = reader.timeline;
+  if (markIn(replay.place) < head) {
+    const reached = `the state of ${timeIn(replay.place)}`;
+    const message = `${location} gives only ${reached}. Its calls up to ${timeIn(head)} lack a file that they depend on`;
+    emitFailure("QUORATE_BACKUP_FAILED", message);
   }
   return replay.result;
 }

@@ -34,6 +34,7 @@ export class Timeline<File extends HistoryFile = HistoryFile> {
         kind === "state" &&
         to <= head &&
         (cluster === origin.cluster ||
+          this.linkBeyond((mark) => mark > to)?.file.from === to ||
           cluster === this.linkBeyond((mark) => mark >= to)?.file.cluster),
     );
     this.start = this.links.reduceRight(

@@ -127,13 +127,19 @@ function writeFor(old: object, current: object, path: readonly string[]): (view:
   const found = "missing" in before ? now : before;
   if ("missing" in found) return reject(`${found.missing}, and had none then`);
   if ("missing" in parent) return reject(`${parent.missing} now; restore that instead`);
-  const kind = isObject(parent.value) ? kindOf(parent.value) : undefined;
-  const isReplaceable =
-    kind === "array"
-      ? !("missing" in before || "missing" in now)
-      : kind === "object" || kind === "map" || kind === "set";
-  if (!isReplaceable)
-    return reject(`restore all of ${describeValue(path.slice(0, -1).join("."))} instead`);
+  const kindAt = (length: number): string | undefined => {
+    const { value } = valueAt(current, path.slice(0, length)) as { value: unknown };
+    return isObject(value) ? kindOf(value) : undefined;
+  };
+  // An index may belong to another element by now.
+  const whole = path.findIndex(
+    (_, length) => !["object", "map", "set"].includes(kindAt(length) ?? ""),
+  );
+  if (whole !== -1) {
+    const subject = whole === 0 ? "the state" : describeValue(path.slice(0, whole).join("."));
+    return reject(`${subject} is not an object, a Map or a Set, so restore all of it`);
+  }
+  const kind = kindAt(path.length - 1);
   const key = found.keys.at(-1);
   return (view) => {
     const container = parent.keys.reduce<object>(
