@@ -1,12 +1,14 @@
 /** What the stored history of `replicate()` costs, and how fast it is read. All nodes run in this process. */
+import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { promisify } from "node:util";
 import { type BenchOptions, defineBench, measured, type Row, type Sample } from "@quorate/bench";
 import { connect, defineState, replicate } from "@quorate/raft";
-import { runCommandLine } from "@quorate/replication/command/internal";
 import { freePort } from "@quorate/servers";
 
+const COMMAND = join(import.meta.dirname, "../../../../packages/raft/bin/quorate-replicate.js");
 const TENANTS = 10_000;
 const IN_FLIGHT = 1_000;
 
@@ -106,9 +108,8 @@ async function readAndRestore(
     "--yes",
   ];
   const restore = await secondsOf(() =>
-    runCommandLine([process.execPath, import.meta.filename, ...command]),
+    promisify(execFile)(process.execPath, [COMMAND, ...command]),
   );
-  if (process.exitCode) throw new Error("the restore has failed");
   while (node.metrics().backupLagMs > 0) await setTimeout(100);
   const bytes = node.metrics().historyBytes / count;
   const usage = await node.read((state) => state.usage.get("tenant-2"));
