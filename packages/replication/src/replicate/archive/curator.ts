@@ -190,9 +190,7 @@ export class Curator {
     for (const { file, to } of links.toReversed()) {
       if (to !== from) continue;
       const records = (await readRecords(file)).filter(({ mark }) => mark <= to);
-      const changed = records.findLast((record) =>
-        changesOf(record, "").some(([all]) => all.length),
-      );
+      const changed = records.findLast((record) => changesOf(record, "").length > 0);
       from = changed?.mark ?? file.from;
       if (changed) break;
     }

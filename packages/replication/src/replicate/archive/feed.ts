@@ -12,7 +12,7 @@ import {
   storeIn,
   timeIn,
 } from "../entries/position.ts";
-import { type Change, changesOf } from "../history/change.ts";
+import { changesOf, type PackedChanges } from "../history/change.ts";
 import type { PastRound, PastRounds } from "../history/past-rounds.ts";
 import { type IsBeyond, roundIn, type Segment } from "../history/record.ts";
 import { ATTEMPT_MS, type Reply } from "../protocol/client-protocol.ts";
@@ -165,16 +165,15 @@ export class Feed {
 
   #page(after: string, { records }: Segment): Page {
     const { store } = this.#parts.origin();
-    const changes: Change[] = [];
+    const changes: PackedChanges[] = [];
     let bytes = 0;
     for (const record of records) {
-      for (const [batch, batchBytes] of changesOf(record, store)) {
-        const unseen =
-          record === records[0] ? batch.filter(({ position }) => position > after) : batch;
-        if (unseen.length === 0) continue;
+      for (const packed of changesOf(record, store)) {
+        if (packed.position <= after) continue;
         if (bytes >= PAGE_BYTES) return { kind: "feed", changes, upTo: changes.at(-1)!.position };
-        for (const change of unseen) changes.push(change);
-        bytes += batchBytes;
+        changes.push(packed);
+        if (packed.kind === "calls")
+          bytes += packed.events.reduce((sum, event) => sum + event.bytes, packed.calls.length);
       }
     }
     const last = records.at(-1);

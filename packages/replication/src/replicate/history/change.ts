@@ -1,6 +1,21 @@
 import type { Actions } from "../definition/definition.ts";
-import { type Batch, decodeEntry, OUTCOME, type RanBatch } from "../entries/entry.ts";
-import { LAST, partsOf, placeOf, positionOf } from "../entries/position.ts";
+import {
+  type Batch,
+  type Call,
+  decodeEntry,
+  encodeEntry,
+  OUTCOME,
+  type RanBatch,
+} from "../entries/entry.ts";
+import {
+  LAST,
+  markIn,
+  ordinalIn,
+  partsOf,
+  placeOf,
+  positionOf,
+  storeIn,
+} from "../entries/position.ts";
 import { deepCopy } from "../state/value-copier.ts";
 import type { AppliedAction, TimerArguments } from "./action-history.ts";
 import { type HistoryRecord, ordinalBefore, roundIn } from "./record.ts";
@@ -39,39 +54,71 @@ export type ChangeNotice = Placed &
 /** An item of `changes()`. */
 export type Change<A = Actions<never>, Event = unknown> = CallChange<A, Event> | ChangeNotice;
 
-/** Returns the changes of a record, in a list for each batch. They share no object with it. */
-export function changesOf(record: HistoryRecord, store: string): [Change[], bytes: number][] {
-  const { mark, replacement } = record;
+/** The calls of one batch, which stay encoded until they reach their reader. */
+export interface PackedCalls extends Pick<RanBatch, "calls" | "outcomes" | "events" | "timeMs"> {
+  readonly kind: "calls";
+  /** That of its last call. */
+  readonly position: string;
+  readonly fired: TimerArguments | undefined;
+}
+
+export type PackedChanges = ChangeNotice | PackedCalls;
+
+const isListed = (outcome: number): boolean => (outcome & OUTCOME.isListed) !== 0;
+
+/** Returns the changes of a record. They have neither writes nor results. */
+export function changesOf(record: HistoryRecord, store: string): PackedChanges[] {
+  const { mark, replacement, fired } = record;
   const round = roundIn(record);
   if (replacement || round?.restored) {
     const placed = { position: positionOf(placeOf(mark), store), atMs: partsOf(mark).timeMs };
     if (replacement && replacement.kind !== "restored")
-      return [[[{ kind: replacement.kind, ...placed, version: replacement.version }], 0]];
+      return [{ kind: replacement.kind, ...placed, version: replacement.version }];
     const { to, path = [] } = { ...replacement, ...round?.restored };
-    return [[[{ kind: "restored", ...placed, to: to && positionOf(to, store), path }], 0]];
+    return [{ kind: "restored", ...placed, to: to && positionOf(to, store), path }];
   }
   let ordinal = round ? ordinalBefore(round.batches) : LAST;
-  const nextPosition = (): string => positionOf(placeOf(mark, ++ordinal), store);
-  return (round?.batches ?? []).map((batch, at) => [
-    callsOf(batch, record.fired?.[at], nextPosition),
-    batch.events.reduce((sum, { bytes }) => sum + bytes, batch.calls.length),
-  ]);
+  return (round?.batches ?? []).flatMap((batch, at) => {
+    const { outcomes, events, timeMs } = batch;
+    const count = outcomes.filter(isListed).length;
+    if (count === 0) return [];
+    const position = positionOf(placeOf(mark, (ordinal += count)), store);
+    return {
+      kind: "calls",
+      position,
+      calls: visibleCalls(batch),
+      outcomes,
+      events,
+      timeMs,
+      fired: fired?.[at],
+    };
+  });
 }
 
-function callsOf(
-  { calls, outcomes, events, timeMs: atMs }: RanBatch,
-  fired: TimerArguments | undefined,
-  nextPosition: () => string,
-): CallChange[] {
-  const lastListed = outcomes.findLastIndex((outcome) => outcome & OUTCOME.isListed);
-  if (lastListed === -1) return [];
+/** Leaves out the idempotency keys, and the calls that were rejected. */
+function visibleCalls({ calls: encoded, outcomes, keys }: RanBatch): Uint8Array {
+  if (!keys && outcomes.every(isListed)) return encoded;
+  const batch = decodeEntry(encoded) as Batch;
+  const calls = batch.calls.map(([action, args, timer], at): Call =>
+    isListed(outcomes[at] ?? 0) ? [action, args, timer] : ["", []],
+  );
+  return encodeEntry({ ...batch, calls });
+}
+
+/** The result shares no object with the record. */
+export function unpack(packed: PackedChanges): Change[] {
+  if (packed.kind !== "calls") return [packed];
+  const { position, calls, outcomes, events, timeMs: atMs, fired } = packed;
+  const [mark, store] = [markIn(position), storeIn(position)];
+  const lastListed = outcomes.findLastIndex(isListed);
   const emitted = Map.groupBy(events, ({ call = lastListed }) => call);
   const changes: CallChange[] = [];
+  let ordinal = ordinalIn(position) - outcomes.filter(isListed).length;
   for (const [at, [action, given, timer]] of (decodeEntry(calls) as Batch).calls.entries()) {
-    if (!(outcomes[at]! & OUTCOME.isListed)) continue;
+    if (!isListed(outcomes[at] ?? 0)) continue;
     changes.push({
       kind: "action",
-      position: nextPosition(),
+      position: positionOf(placeOf(mark, ++ordinal), store),
       atMs,
       action,
       args: timer === undefined ? given : (deepCopy(fired!.get(at)) as unknown[]),

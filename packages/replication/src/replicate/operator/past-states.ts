@@ -102,7 +102,7 @@ async function isFirst(reader: HistoryReader, mark: string): Promise<boolean> {
 }
 
 function noticeIn(record: HistoryRecord, store: string): ChangeNotice {
-  return changesOf(record, store)[0]![0][0] as ChangeNotice;
+  return changesOf(record, store)[0] as ChangeNotice;
 }
 
 /** Applies a record, and returns a row for each of its calls that has changed something. */

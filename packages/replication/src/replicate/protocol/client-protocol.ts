@@ -4,7 +4,7 @@ import type { TopicEvent } from "../entries/emitted-events.ts";
 import type { Call } from "../entries/entry.ts";
 import type { SentResults } from "../entries/sent-results.ts";
 import type { ActionEvent } from "../history/action-history.ts";
-import type { Change } from "../history/change.ts";
+import type { PackedChanges } from "../history/change.ts";
 import { encodeValue } from "../state/state-codec.ts";
 
 export const CLIENT_PROTOCOL = "quorate.replicate/client";
@@ -127,8 +127,8 @@ export type Reply =
     }
   | EventsReply
   | { readonly kind: "changes"; readonly events: readonly ActionEvent[]; readonly upTo: Cursor }
-  /** `upTo` is the position for the next request. */
-  | { readonly kind: "feed"; readonly changes: Change[]; readonly upTo: string }
+  /** The first batch may start with changes that the reader has. `upTo` is the position for the next request. */
+  | { readonly kind: "feed"; readonly changes: PackedChanges[]; readonly upTo: string }
   /** Another attempt, on any node, may succeed. */
   | {
       readonly kind: "retry";

@@ -4,7 +4,7 @@ import { is, type OptionRules } from "@quorate/runtime/options/internal";
 import { outsideTraces } from "@quorate/runtime/tracing/internal";
 import { ReplicationError, validate } from "../../replication-error.ts";
 import { POSITION_RULE } from "../entries/position.ts";
-import type { Change } from "../history/change.ts";
+import { type Change, unpack } from "../history/change.ts";
 import type { Problem, Reply } from "./client-protocol.ts";
 
 /** Options for `changes`. */
@@ -54,8 +54,12 @@ export function followChanges(source: ChangeSource, given: ChangesOptions | unde
   const { after: start, signal } = validate.options("changes", given, RULES);
   async function* batches(): AsyncGenerator<Change[]> {
     for (let after = start; ;) {
-      const { changes, upTo } = await outsideTraces(() => nextPage(source, after, signal));
-      after = upTo;
+      const page = await outsideTraces(() => nextPage(source, after, signal));
+      const seen = after === "now" ? "" : (after ?? "");
+      const changes = page.changes.flatMap((packed, at) =>
+        at === 0 ? unpack(packed).filter(({ position }) => position > seen) : unpack(packed),
+      );
+      after = page.upTo;
       if (changes.length > 0) yield changes;
     }
   }
