@@ -94,11 +94,10 @@ function linesOf(row: HistoryRow): string[] {
 }
 
 function describeWrite({ kind, before, value, at }: WriteRow): string {
-  const [old, added, index] = [before, value, at].map((each) =>
-    each === undefined ? undefined : formatPreview(each, Infinity),
-  );
-  if (kind === "splice") return `at ${index}, ${old} -> ${added}`;
-  return `${old ?? "(none)"} -> ${kind === "delete" ? "(deleted)" : added}`;
+  const show = (json: WriteRow["value"]): string =>
+    json === undefined ? "(none)" : formatPreview(json, Infinity);
+  const change = `${show(before)} -> ${kind === "delete" ? "(deleted)" : show(value)}`;
+  return kind === "splice" ? `at ${show(at)}, ${change}` : change;
 }
 
 export async function restoreTo(moment: Moment, flags: Flags): Promise<void> {

@@ -121,7 +121,8 @@ export class Feed {
       await catchUp(ATTEMPT_MS);
       return this.#gapAt(recent.head);
     }
-    const [own, ordinal] = [markIn(after), ordinalIn(after)];
+    const own = markIn(after);
+    const ordinal = ordinalIn(after);
     const isAhead = (): boolean => own > recent.head && ordinal !== LOST;
     if (isAhead() || storeIn(after) !== origin().store) await catchUp(ATTEMPT_MS);
     this.#requireOwnStore(after);

@@ -1,10 +1,10 @@
 /** The names of a history's files, `TO_FROM_STORE_CLUSTER.KIND`. Their contents never change. */
 import { MARK_PATTERN } from "../entries/position.ts";
 
-/** Whose records a file has. Both are digests. */
+/** The digests of the store ID and the cluster ID of a file's records. */
 export interface Origin {
   readonly store: string;
-  /** Of the cluster ID, which changes at each recovery and each restore from a backup. */
+  /** The cluster ID changes at each recovery and each restore from a backup. */
   readonly cluster: string;
 }
 
@@ -18,7 +18,7 @@ export interface HistoryFile extends Origin {
   readonly kind: "calls" | "replaced" | "state";
   readonly from: string;
   readonly to: string;
-  /** Of the files that have a record, a reader takes one with the lowest. @default 0 */
+  /** If several files have a record, a reader uses the one with the lowest distance. @default 0 */
   readonly distance?: number;
 }
 

@@ -42,7 +42,7 @@ export interface HistoryStatus {
   readonly sinceMs: number | undefined;
   /** Its size on this node's disk. */
   readonly bytes: number;
-  /** Only on the leader, with `backups`: the calls of this many milliseconds are not there yet. */
+  /** How far the location of the backups is behind, in milliseconds. Only the leader has it. */
   readonly backupLagMs: number | undefined;
 }
 

@@ -109,7 +109,8 @@ function visibleCalls({ calls: encoded, outcomes, keys }: RanBatch): Uint8Array 
 export function unpack(packed: PackedChanges): Change[] {
   if (packed.kind !== "calls") return [packed];
   const { position, calls, outcomes, events, timeMs: atMs, fired } = packed;
-  const [mark, store] = [markIn(position), storeIn(position)];
+  const mark = markIn(position);
+  const store = storeIn(position);
   const lastListed = outcomes.findLastIndex(isListed);
   const emitted = Map.groupBy(events, ({ call = lastListed }) => call);
   const changes: CallChange[] = [];

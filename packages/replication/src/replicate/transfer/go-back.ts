@@ -122,7 +122,8 @@ async function restorePath(
 
 /** Returns the change that gives `path` its old value, or deletes it if it had none. */
 function writeFor(old: object, current: object, path: readonly string[]): (view: object) => void {
-  const [before, now] = [valueAt(old, path), valueAt(current, path)];
+  const before = valueAt(old, path);
+  const now = valueAt(current, path);
   const parent = valueAt(current, path.slice(0, -1));
   const found = "missing" in before ? now : before;
   if ("missing" in found) return reject(`${found.missing}, and had none then`);
