@@ -77,7 +77,7 @@ export function checkStates(changes: readonly AccountChange[]): void {
   }
 }
 
-export function isSameEpoch(a: string, b: string): boolean {
+function isSameEpoch(a: string, b: string): boolean {
   return a.slice(0, 8) === b.slice(0, 8);
 }
 
