@@ -3,12 +3,15 @@ import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { type BenchOptions, defineBench, measured, type Row, type Sample } from "@quorate/bench";
 import { connect, defineState, replicate } from "@quorate/raft";
 import { freePort } from "@quorate/servers";
 
-const COMMAND = join(import.meta.dirname, "../../../../packages/raft/bin/quorate-replicate.js");
+const COMMAND = fileURLToPath(
+  new URL("bin/quorate-replicate.js", import.meta.resolve("@quorate/raft/package.json")),
+);
 const TENANTS = 10_000;
 const IN_FLIGHT = 1_000;
 
