@@ -60,7 +60,7 @@ export const SEED_TABLE: Readonly<Record<string, number>> = {
   zab: 10,
   "zab-changes": 6,
   "zab-lifecycle": 6,
-  "zab-replicate": 6,
+  "zab-replicate": 7,
   "zab-disk-loss": 5,
   "zab-identity": 4,
   "keeper-zab": 4,
@@ -92,5 +92,5 @@ export const RARE_SEEDS: Readonly<Record<string, readonly number[]>> = {
   "paxos-disk-loss": [22],
   "paxos-replicate": [33, 7, 8, 11],
   zab: [21],
-  "zab-replicate": [25],
+  "zab-replicate": [64, 8, 10, 16],
 };
