@@ -82,6 +82,12 @@ const mutants: MutantsOfTarget = {
       original: "return isRepeat || calls.some(",
       planted: "return (isRepeat && false) || calls.some(",
     },
+    {
+      bug: "two endless timers replace each other's long run",
+      file: "packages/replication/src/replicate/rounds/slow-calls.ts",
+      original: "seen.long !== undefined || seen.hasRejected === true",
+      planted: "seen.long !== undefined",
+    },
   ],
 };
 

@@ -30,6 +30,10 @@ const PROGRAM = `
       later(state, action, ...args) {
         this.schedule(action, this.now, action, ...args);
       },
+      twoEndless() {
+        for (const name of ["a", "b"]) this.schedule(name, this.now, "spin");
+        this.schedule("c", this.now + 1, "add", "timer");
+      },
       spin(state) {
         for (state.list.push(0); ; ) state.list.reverse();
       },
@@ -107,6 +111,12 @@ test("an endless timer fails, later timers run, and every node is free again", a
   const { client, nodesWith } = await startCluster(3, { actionTimeoutMs: 2_000 });
   await Promise.all([client.actions.later("spin"), client.actions.later("add", "timer")]);
   await expect.poll(() => nodesWith('the action "spin" did not return within 2000 ms')).toBe(3);
+  await expect.poll(() => client.queries.list()).toEqual(["first", "timer"]);
+});
+
+test("two endless timers that are due together both fail, and a later timer runs", async () => {
+  const { client } = await startCluster(3, { actionTimeoutMs: 2_000 });
+  await client.actions.twoEndless();
   await expect.poll(() => client.queries.list()).toEqual(["first", "timer"]);
 });
 

@@ -177,7 +177,8 @@ export class SlowCalls {
         seen.long = call;
         return undefined;
       },
-      endsRound: () => seen.long !== undefined,
+      // The next slow call would abandon the round, and replace the record of this one.
+      endsRound: () => seen.long !== undefined || seen.hasRejected === true,
       interrupted: () => {
         // Outside an action, the interruption may have left the timers half changed.
         if (!forgetRunningAction()) this.#replica.rebuildTimers();
