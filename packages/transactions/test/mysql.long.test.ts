@@ -440,7 +440,7 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { timeout: 60_000 }, () 
         STOCK_URL: `mysql://root@127.0.0.1:${server.port}/test`,
       };
       // Users import from `quorate`, but the workspace has the scoped packages.
-      const output = execFileSync(process.execPath, ["--input-type=module"], {
+      const output = execFileSync(process.execPath, ["--input-type=module-typescript"], {
         cwd: join(import.meta.dirname, ".."),
         env: { ...process.env, ...urls },
         input: code.replaceAll('"quorate/', '"@quorate/'),

@@ -120,7 +120,7 @@ describe.skipIf(noPostgres)("transactions over two PostgreSQL databases", () => 
     const urls = { NORTH_URL: `${url}/north`, SOUTH_URL: `${url}/south` };
     for (const name of ["north", "south"]) await ordersPool.query(`create database ${name}`);
     // Users install `quorate`, while the workspace has its packages.
-    const output = execFileSync(process.execPath, ["--input-type=module"], {
+    const output = execFileSync(process.execPath, ["--input-type=module-typescript"], {
       cwd: join(import.meta.dirname, ".."),
       env: { ...process.env, ...urls },
       input: code.replaceAll('"quorate/', '"@quorate/'),
