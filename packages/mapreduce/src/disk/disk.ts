@@ -44,7 +44,8 @@ export type FileTree = Pick<Disk, "list" | "exists" | "isDirectory" | "realPath"
 
 /** How a path leads to its file. */
 export interface LinkStatus {
-  readonly kind: "direct" | "symbolic";
+  /** A `stale` link names a missing file of its own directory, so it hides no unmounted volume. */
+  readonly kind: "direct" | "symbolic" | "stale";
   /** An ID that the hard links of the file share, if it has several. */
   readonly hardLinkId: string | undefined;
 }

@@ -9,6 +9,7 @@ import {
   lstatSync,
   openSync,
   readdirSync,
+  readlinkSync,
   readSync,
   realpathSync,
   renameSync,
@@ -18,7 +19,7 @@ import {
   writeSync,
 } from "node:fs";
 import { devNull, hostname } from "node:os";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { FileSystemError } from "@quorate/runtime";
 import { fileSystemError, makeDirectoriesSync } from "@quorate/runtime/internal";
 import type { Disk, DiskReader, DiskWriter, FileIdentity, FileStatus, LinkStatus } from "./disk.ts";
@@ -145,9 +146,16 @@ function linkStatus(path: string): LinkStatus | undefined {
   const own = lstatSync(path, options);
   if (!own) return undefined;
   const file = own.isSymbolicLink() ? statSync(path, options) : own;
-  if (!file) return { kind: "symbolic", hardLinkId: undefined };
+  if (!file) return { kind: isStale(path) ? "stale" : "symbolic", hardLinkId: undefined };
   const hardLinkId = file.nlink > 1n ? `${file.dev}:${file.ino}` : undefined;
   return { kind: file === own ? "direct" : "symbolic", hardLinkId };
+}
+
+function isStale(link: string): boolean {
+  const directory = realpathSync.native(dirname(link));
+  const target = resolve(directory, readlinkSync(link));
+  if (lstatSync(target, { throwIfNoEntry: false }) || !existsSync(dirname(target))) return false;
+  return realpathSync.native(dirname(target)) === directory;
 }
 
 function isMountPoint(path: string): boolean {

@@ -204,6 +204,7 @@ class FileSearch {
   #addFile(path: string, entry: string): void {
     if (this.#found.has(entry)) return;
     const link = this.#disk.linkStatus?.(path);
+    if (link?.kind === "stale") return;
     const real = link?.kind === "direct" ? entry : this.#realPath(path);
     if (this.#isOwn(real)) return;
     const isSymbolic = real !== entry && normalize(real) !== entry;

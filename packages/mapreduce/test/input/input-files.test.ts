@@ -170,8 +170,18 @@ describe("symbolic links", () => {
 
   it("without a target are listed, so that a volume that is not mounted fails the job", () => {
     put("in/a.log");
+    link("volume/b.log", "in/b.log");
+    link("in/b.log", "in/current.log");
+    mkdirSync(join(directory, "volume"));
+    expect(found(systemDisk, "in")).toEqual(["in/a.log", "in/b.log", "in/current.log"]);
+  });
+
+  it("to a removed file of their own directory are left out", () => {
+    put("in/a.log");
     link("in/removed.log", "in/current.log");
-    expect(found(systemDisk, "in")).toEqual(["in/a.log", "in/current.log"]);
+    symlinkSync("removed.log", join(directory, "in/latest.log"));
+    link("in", "logs");
+    expect(found(systemDisk, "in", "logs")).toEqual(["in/a.log", "logs/a.log"]);
   });
 
   it("to the job's own output are skipped, whether to a directory or to a file", () => {

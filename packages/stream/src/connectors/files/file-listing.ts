@@ -49,6 +49,8 @@ export class FileListing {
   #wanted = new Set<string>();
   /** The names of the last listing that are not selected. */
   unselected: readonly string[] = [];
+  /** The visible symbolic links of the last listing that have no target. */
+  #dangling: string[] = [];
   /** The visible subdirectories that the options do not select. */
   #others: string[] = [];
 
@@ -75,6 +77,11 @@ export class FileListing {
   /** Whether the last listing left this link out, because its file is read under another name. */
   isSkippedLink(name: string): boolean {
     return this.#skippedLinks.has(name);
+  }
+
+  /** The selected links of the last listing that have no target, as on a volume that is not mounted. */
+  get danglingLinks(): readonly string[] {
+    return this.#dangling.filter((name) => this.#wanted.has(name));
   }
 
   directoryIdOf(name: string): string | undefined {
@@ -204,6 +211,7 @@ export class FileListing {
   async #select(topId: string): Promise<readonly string[]> {
     this.#directoryIds.clear();
     this.#others = [];
+    this.#dangling = [];
     const names = await this.#walk(".", topId, new Set());
     this.#wanted = new Set();
     for (const name of names) if (await this.isWanted(name)) this.#wanted.add(name);
@@ -311,7 +319,11 @@ export class FileListing {
     const visible = (await this.#disk.subdirectories(path))
       .filter((name) => !isHiddenFileName(name))
       .map((name) => prefix + name);
-    for (const [name, entry] of await this.#entries(visible, "directory")) {
+    const entries = await this.#disk.stat(visible.map((name) => this.path(name)));
+    for (const [at, name] of visible.entries()) {
+      const entry = entries[at];
+      if (!entry) this.#dangling.push(name);
+      if (entry?.kind !== "directory") continue;
       if (this.#only === undefined && isEntered(this.#options, posix.basename(name))) {
         names.push(await this.#walk(name, entry.id, visited));
       } else {

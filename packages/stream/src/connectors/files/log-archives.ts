@@ -90,6 +90,7 @@ export class LogArchives {
       this.#warn(archives, "were rotated before its first run", "select them with matches");
     const directories = await this.#listing.skippedDirectories();
     this.#warn(directories, "are subdirectories", "set recursive to true; false silences this");
+    this.#warn(this.#listing.danglingLinks, "are links without a target", "restore their targets");
   }
 
   /** Returns the list if it has changed, and if this subtask has to store it. */

@@ -1,8 +1,8 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { jsonLines } from "@quorate/records";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import {
   boundedDisorder,
   createPipeline,
@@ -63,4 +63,16 @@ it("daily files that are sorted newest first are counted in full", async () => {
   const counts = countPer(HOUR_MS, read(pipeline, directory, false));
   await runPipeline(pipeline).done;
   expect(counts).toEqual(Array(480).fill(1));
+});
+
+it("a link without a target is reported, because its volume may not be mounted", async () => {
+  using warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  const directory = scratch();
+  write(`${directory}/a.jsonl`, [{ atMs: 1 }]);
+  for (const name of ["b.jsonl", ".lock"]) symlinkSync(`${scratch()}/b`, `${directory}/${name}`);
+  const rows = await Array.fromAsync(read(createPipeline(), directory, false).results());
+  expect(rows).toEqual([{ atMs: 1 }]);
+  expect(warnings.mock.calls.map(([warning]) => String(warning))).toEqual([
+    expect.stringContaining("links without a target: b.jsonl. "),
+  ]);
 });
