@@ -36,7 +36,7 @@ export interface SeenFile extends ListedFile {
   readonly endsWithin: ReadonlyMap<string, FilePosition>;
   /** The files that hold all of its text, and from which it may have been made. */
   readonly copyOf: readonly string[];
-  /** The rotated files of its log that hold all of its text, and are named in another way. */
+  /** The files that hold all of its text: its rewritten log, or rotations named in another way. */
   readonly backupOf: readonly string[];
   /** The position of the finished archive from which the file was extracted. */
   readonly extractedAt?: FilePosition;
@@ -96,8 +96,9 @@ export function planFiles(changes: Changes): Plan {
   const read = new Set([...unchanged.keys(), ...continued.keys(), ...wanted.map(nameOf)]);
   const isPreferred = (name: string, backup: SeenFile): boolean =>
     unchanged.has(name) ||
-    continued.has(name) ||
-    (read.has(name) && name.length < backup.name.length);
+    // A log with identical lines also starts like its rotated files.
+    (!backup.logs.includes(name) &&
+      (continued.has(name) || (read.has(name) && name.length < backup.name.length)));
   const added = wanted
     .filter((file) => file.extractedAt || !file.copyOf.some((name) => read.has(name)))
     .filter((file) => !file.backupOf.some((name) => isPreferred(name, file)))

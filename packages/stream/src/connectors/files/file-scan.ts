@@ -58,6 +58,8 @@ export class FileScan {
   readonly #archives: LogArchives;
   readonly #forgotten: ForgottenFiles;
   readonly #clock: Clock;
+  /** Whether a later scan or run can read a file that this one leaves out. */
+  readonly #looksAgain: boolean;
   /** The versions of the files that were inspected last, including those that got no split. */
   #inspected = new Map<string, string>();
   #isFirst = true;
@@ -68,7 +70,9 @@ export class FileScan {
     archives: LogArchives,
     forgotten: ForgottenFiles,
     clock: Clock,
+    looksAgain: boolean,
   ) {
+    this.#looksAgain = looksAgain;
     this.#forgotten = forgotten;
     this.#clock = clock;
     this.#disk = disk;
@@ -99,7 +103,7 @@ export class FileScan {
         this.#inspected = new Map(listed.values().map(({ name, entry }) => [name, entry.version]));
         // A copy under an unrelated name is read after all if its log is not truncated.
         for (const { name, entry, copyOf } of changes.files)
-          if (copyOf.length > 0 && this.#isRecent(entry)) this.#inspected.delete(name);
+          if (copyOf.length > 0 && this.#canWait(entry)) this.#inspected.delete(name);
         return changes;
       }
       for (const { split } of changes.unchanged.values()) found.add(split);
@@ -173,8 +177,9 @@ export class FileScan {
     );
   }
 
-  #isRecent({ changedAtMs = -Infinity }: Entry): boolean {
-    return Math.abs(this.#clock.wallTime() - changedAtMs) < MAX_STALL_MS;
+  /** Whether a file may be a copy in progress, and can still be read if it turns out to be none. */
+  #canWait({ changedAtMs = -Infinity }: Entry): boolean {
+    return this.#looksAgain && Math.abs(this.#clock.wallTime() - changedAtMs) < MAX_STALL_MS;
   }
 
   /** Returns `undefined` if the file has vanished, and `null` if it is unrelated and unreadable. */
@@ -248,11 +253,15 @@ export class FileScan {
     const backupOf: string[] = [];
     // An empty file is no copy yet: it may be a log that was rotated before its first line.
     if (file.size === 0 || file.isArchive) return { copyOf, backupOf };
-    const originals = mayBeCopyOf(file, inspection, this.#isRecent(file.entry));
-    const rotated = (file.isSelected ? [] : file.logs)
+    const originals = mayBeCopyOf(file, inspection, this.#canWait(file.entry));
+    const logs = file.isSelected ? [] : file.logs;
+    const rotated = logs
       .flatMap((log) => rotations.get(log) ?? [])
       .filter((name) => shapeOf(name) !== shapeOf(file.name));
-    for (const name of originals.union(new Set(rotated))) {
+    const rewritten = logs.filter((log) =>
+      seen.get(log)?.continues.some((split) => file.continues.includes(split)),
+    );
+    for (const name of originals.union(new Set([...rotated, ...rewritten]))) {
       const other = seen.get(name);
       const expected = other?.start ?? unchanged.get(name)?.position;
       const { head } = file.start;

@@ -132,7 +132,14 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     this.#archives = new LogArchives(this.#disk, this.#listing, clock, context);
     this.#forgotten = new ForgottenFiles(positions);
     this.#forgottenSplit = ForgottenFiles.splitOf(subtask);
-    this.#scanner = new FileScan(this.#disk, this.#listing, this.#archives, this.#forgotten, clock);
+    this.#scanner = new FileScan(
+      this.#disk,
+      this.#listing,
+      this.#archives,
+      this.#forgotten,
+      clock,
+      settings.follow || this.#hasLaterRuns,
+    );
     this.#isOurs = ({ split }) => subtasks === 1 || keyGroup(familyOf(split), subtasks) === subtask;
     for (const [name, stored] of context.positions) {
       if (isListSplit(name) || (name === "" && stored === undefined)) continue;

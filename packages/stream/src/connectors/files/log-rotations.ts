@@ -50,10 +50,12 @@ export class Rotations {
       this.#shapes.getOrInsert(rotatedFrom, new Set()).add(shapeOf(name));
       if (uncompressedName(name) === rotatedFrom) this.#compressed.add(shapeOf(name));
     }
-    for (const { name, copyOf, continues, isArchive, isCompressed, logs } of files) {
+    for (const { name, copyOf, backupOf, continues, isArchive, isCompressed, logs } of files) {
       if (continued.has(name) || copyOf.length > 0 || isArchive) continue;
       // Renaming leaves no plain copy, so one beside a replaced log is a backup.
-      if (isCompressed || logs.some((log) => this.#isInPlace(log) !== false))
+      const isBackupOf = (log: string): boolean =>
+        backupOf.length > 0 && this.#isInPlace(log) === false;
+      if (isCompressed || !logs.every(isBackupOf))
         for (const split of continues) this.#copied.add(split);
     }
   }

@@ -34,6 +34,7 @@ it.each([
   ["a longer archive of identical lines takes a deleted one's name", simulateLogs, 51_622],
   ["a log is renamed to the name of a deleted, equal rotation", simulateLogs, 62_092],
   ["a line is cut while the directory never rests", simulateLogs, 62_094],
+  ["a log is replaced by its banner after an unseen rotation", simulateLogs, 72_524],
   ["an export that was put aside starts like a replaced one", simulateDrops, 50_239],
 ])("no line is lost or repeated when %s", async (_title, scenario, seed) => {
   const warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
@@ -76,6 +77,14 @@ it.each([
   ["a truncated log starts like another log, and ends in half a line", 33_431],
 ])("each line is committed once if %s", async (_title, seed) => {
   await expect(simulateLogs(seed)).resolves.toBeUndefined();
+});
+
+it("a run without checkpoints reads a new archive that repeats its log, because no later run will", async () => {
+  const runs = new Runs({});
+  runs.disk.write("app.log", "a\nb\n");
+  runs.disk.write("app.log.1.gz", gzipSync("a\n"));
+  await runs.run({ hasDurableCheckpoints: false });
+  expect(runs.committed.toSorted()).toEqual(["a", "a", "b"]);
 });
 
 it("a new file is opened once, and an unchanged one is not opened", async () => {

@@ -73,6 +73,8 @@ export class RotatingLog {
   /** Whether the source has seen the current file grow after that. */
   #hasGrown = false;
   #wasCut = false;
+  /** What has happened since the last complete run. See `#hidesLines`. */
+  readonly #unseen = new Set<"deletion" | "file">();
 
   constructor(disk: SimulatedDisk, random: Random, stem: string, hasBackups: boolean) {
     this.#hasBackups = hasBackups;
@@ -131,6 +133,7 @@ export class RotatingLog {
     this.#wasWhole = this.#isKnown && this.#unflushed === "";
     this.#wasSeen = this.#disk.has(this.name);
     this.#readLines = this.written.length;
+    this.#unseen.clear();
     for (const file of this.#rotated) file.isRead = !file.isOnlyBanner;
   }
 
@@ -148,6 +151,18 @@ export class RotatingLog {
   get #line(): string {
     const { repeats, padding } = this.habits;
     return `line ${repeats ? 0 : this.#lines} of ${this.#stem}${padding}`;
+  }
+
+  /**
+   * With identical lines, an unseen file that takes the name of a deleted, uncompressed one starts
+   * with all of its text. That is also how a mirror updates a file, so the repeated text is lost.
+   */
+  #hidesLines(change: "deletion" | "file"): boolean {
+    const isShifted = this.#nameOf(1, 1) !== this.#nameOf(1, 2);
+    const other = change === "file" ? "deletion" : "file";
+    if (this.habits.repeats && isShifted && this.#unseen.has(other)) return true;
+    this.#unseen.add(change);
+    return false;
   }
 
   #truncate(): void {
@@ -188,6 +203,7 @@ export class RotatingLog {
     // The unread rest of a deleted file is lost, and so is an unknown file under an unrelated name.
     if (method === "drop" && (!this.#isKnown || this.#lines > this.#readLines)) return;
     if (isArbitrary && !this.#isKnown) return;
+    if (!this.#wasSeen && this.#hidesLines("file")) return;
     // A log can be truncated inside a line, which is then left out. A run must have seen the log.
     const isCut = method === "copy" && banner === "" && this.#isKnown && this.#unflushed.length > 1;
     const rest = isCut ? this.#unflushed : "";
@@ -240,7 +256,8 @@ export class RotatingLog {
         this.#disk.remove(name);
       };
       this.#steps = [...this.#copying(name, plain.name), finish];
-    } else if (oldest?.isRead) this.#disk.remove(this.#rotated.shift()!.name);
+    } else if (oldest?.isRead && (oldest !== plain || !this.#hidesLines("deletion")))
+      this.#disk.remove(this.#rotated.shift()!.name);
   }
 
   /** Returns the steps that create an empty file, write half of the copy, and complete it. */

@@ -34,6 +34,7 @@ export class Runs {
   async run({
     subtasks = 1,
     batches = Infinity,
+    hasDurableCheckpoints = true,
     onPoll = undefined as (() => boolean) | undefined,
   }) {
     const positions = new Map(this.#positions);
@@ -52,7 +53,7 @@ export class Runs {
         ...this.#options,
       };
       const place = { id: "in", subtask, subtasks, positions, signal: stop.signal };
-      const context = { ...place, hasDurableCheckpoints: true };
+      const context = { ...place, hasDurableCheckpoints };
       let left = batches;
       let count = 0;
       for await (const batch of new FilesReader(settings, context, this.disk, this.disk.clock)) {
