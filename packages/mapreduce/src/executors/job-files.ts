@@ -7,7 +7,6 @@ const TYPE_IMPORT = /^(import|export) type [\w\s{},*]+ from ["'].+?["']/gm;
 const SPECIFIER = /(?<!["'])\b(?:from|import|(?:import|require)\s*\()\s*["'](.+?)["']/g;
 /** The suffixes that CommonJS and TypeScript may append to a specifier. */
 const SUFFIXES = [".ts", ".js", ".json", "/index.ts", "/index.js"];
-const PRESERVE_FLAG = /--preserve[-_]symlinks(?![-_])/;
 /** 48 bits in base64. Each task of a cluster job carries the digests of all its files. */
 const DIGEST_LENGTH = 8;
 const CHUNK_BYTES = 64 * 1_024;
@@ -42,7 +41,8 @@ export function jobFiles(entry: string): ReadonlyMap<string, JobFile> {
 
 /** Resolves symbolic links as Node.js does for a module. Other URLs than a file's are unchanged. */
 export function realUrl(url: string): string {
-  if (hasNodeFlag(PRESERVE_FLAG) || process.env["NODE_PRESERVE_SYMLINKS"] === "1") return url;
+  if (hasNodeFlag("--preserve-symlinks") || process.env["NODE_PRESERVE_SYMLINKS"] === "1")
+    return url;
   try {
     const parsed = new URL(url);
     return pathToFileURL(realpathSync(parsed)).href + parsed.search + parsed.hash;

@@ -18,7 +18,7 @@ const STATELESS = [
 const IDLE_RESOURCES: ReadonlySet<string> = new Set(["MessagePort", "CloseReq", "FSReqPromise"]);
 
 /** A preload runs once per thread, and may configure a module that the job imports. */
-const PRELOAD_FLAG = /(^|[\s"])(-r|--require|--import|--(experimental[-_])?loader)[\s="]/;
+const PRELOAD_FLAGS = ["-r", "--require", "--import", "--loader", "--experimental-loader"];
 
 /** Tracks the modules that a job imports in this thread. Create it before loading the job. */
 export class JobModules {
@@ -37,7 +37,7 @@ export class JobModules {
   constructor(entry: string, maxLeftoverBytes: number) {
     this.#maxLeftoverBytes = maxLeftoverBytes;
     this.#entry = entry;
-    if (hasNodeFlag(PRELOAD_FLAG)) return;
+    if (hasNodeFlag(...PRELOAD_FLAGS)) return;
     // Node.js does not list a timer after `unref`, and it would run during all later steps.
     globalThis.setInterval = new Proxy(setInterval, {
       apply: (target, self, args): unknown => {

@@ -2,9 +2,6 @@ import type { WorkerOptions } from "node:worker_threads";
 import { checkPackageFile, moduleUrl } from "../package-files.ts";
 import { hasNodeFlag } from "./node-flags.ts";
 
-/** A thread inherits this flag, with which Node.js refuses to start from a file. */
-const INPUT_TYPE_FLAG = /--input[-_]type/;
-
 /** The location of a thread's main module, relative to the calling module. */
 export interface ThreadModule {
   /** Path in the sources, such as `./thread-main.ts`. */
@@ -44,7 +41,8 @@ export function threadProgram(
   if (!url.endsWith(".ts")) {
     const program = new URL(built, url);
     if (createError) checkPackageFile(program, createError);
-    return { program: hasNodeFlag(INPUT_TYPE_FLAG) ? importerOf(program) : program, options: {} };
+    // A thread inherits this flag, with which Node.js refuses to start from a file.
+    return { program: hasNodeFlag("--input-type") ? importerOf(program) : program, options: {} };
   }
   return { program: new URL(source, url), options: { execArgv: ["--conditions=@quorate/source"] } };
 }
