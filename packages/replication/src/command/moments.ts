@@ -16,22 +16,24 @@ export function chosenMoment({ at, before }: Flags, words: string): Moment | und
   return at === undefined ? undefined : parseMoment("at", at, words);
 }
 
+/** Parses a position, or a time in the past. */
 export function parseMoment(flag: string, text: string, words: string): Moment {
-  return POSITION_RULE.accepts(text)
-    ? { position: text }
-    : { timeMs: parseTime(flag, text, words) };
+  if (POSITION_RULE.accepts(text)) return { position: text };
+  const timeMs = parseTime(flag, text, words, `${FORMS}, or a whole position`);
+  if (timeMs <= Date.now()) return { timeMs };
+  throw usageError(`--${flag} is ${new Date(timeMs).toISOString()}, which is in the future`, words);
 }
 
-export function parseTime(flag: string, text: string, words: string): number {
-  const nowMs = Date.now();
-  const timeMs = timeAt(text, nowMs);
-  if (!(timeMs >= 0))
-    throw usageError(
-      `--${flag} ${describeValue(text)} must be ${FORMS}${flag === "until" ? "" : ", or a whole position"}`,
-      words,
-    );
-  if (timeMs <= nowMs || flag === "until") return timeMs;
-  throw usageError(`--${flag} is ${new Date(timeMs).toISOString()}, which is in the future`, words);
+/** @param forms What the flag accepts, for the error. */
+export function parseTime(
+  flag: string,
+  text: string,
+  words: string,
+  forms: string = FORMS,
+): number {
+  const timeMs = timeAt(text, Date.now());
+  if (timeMs >= 0) return timeMs;
+  throw usageError(`--${flag} ${describeValue(text)} must be ${forms}`, words);
 }
 
 function timeAt(text: string, nowMs: number): number {
