@@ -32,7 +32,6 @@ it.each([
   ["a log is truncated to its header between the scan and the read", simulateLogs, 53_048],
   ["a log is compressed while it still looks like another's copy", simulateLogs, 51_290],
   ["a longer archive of identical lines takes a deleted one's name", simulateLogs, 51_622],
-  ["a log is renamed to the name of a deleted, equal rotation", simulateLogs, 62_092],
   ["a line is cut while the directory never rests", simulateLogs, 62_094],
   ["a log is replaced by its banner after an unseen rotation", simulateLogs, 72_524],
   ["an export that was put aside starts like a replaced one", simulateDrops, 50_239],
@@ -77,6 +76,20 @@ it.each([
   ["a truncated log starts like another log, and ends in half a line", 33_431],
 ])("each line is committed once if %s", async (_title, seed) => {
   await expect(simulateLogs(seed)).resolves.toBeUndefined();
+});
+
+it("a log is read if it is renamed to the name of a deleted, equal rotation", async () => {
+  const runs = new Runs({});
+  const { disk } = runs;
+  for (const _ of [1, 2]) {
+    disk.write("app.log", "");
+    await runs.run({});
+    disk.append("app.log", "a\n");
+    if (disk.has("app.log.1")) disk.remove("app.log.1");
+    disk.rename("app.log", "app.log.1");
+    await runs.run({});
+  }
+  expect(runs.committed).toEqual(["a", "a"]);
 });
 
 it("a run without checkpoints reads a new archive that repeats its log, because no later run will", async () => {
