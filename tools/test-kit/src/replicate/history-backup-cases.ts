@@ -130,7 +130,7 @@ export function continuousCases(consensus: Consensus): void {
     ]);
   });
 
-  test("files that somebody removes from the location are replaced, and a restore reports a hole", async () => {
+  test("files that somebody removes from the location are replaced, and a restore waits at a hole", async () => {
     const { start, done, buyEach, clock, shared, disks, kill, warnings } =
       createHistoryLab(consensus);
     const options = { ...BACKED_UP, peers: [] };
@@ -152,11 +152,16 @@ export function continuousCases(consensus: Consensus): void {
     expect([await done(next.read(soupOf)), warnings("QUORATE_BACKUP_FAILED")]).toEqual([934, []]);
     await clock.advance(5_000);
     await buySlowly(next, [1, 2, 4]);
-    await shared.remove((await files()).at(-2)!);
-    expect(await done((await restore(B, D)).read(soupOf))).toBe(933);
-    expect(warnings("QUORATE_BACKUP_FAILED")).toEqual([
-      expect.stringContaining("gives only the state of"),
+    const [missing, last] = (await files()).slice(-2);
+    await shared.remove(missing!);
+    const waiting = await restore(B, D);
+    await clock.advance(MINUTE);
+    expect(waiting.status().isReady).toBe(false);
+    expect(warnings("QUORATE_RESTORE_WAITING")).toEqual([
+      expect.stringContaining(`move ${last!.split("/").at(-1)} and the files after it`),
     ]);
+    await shared.remove(last!);
+    expect(await done(waiting.read(soupOf))).toBe(933);
   });
 
   test("a client's retry does not repeat a call that the restored state has", async () => {

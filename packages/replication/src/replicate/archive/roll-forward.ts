@@ -25,7 +25,11 @@ export async function historyOf(
   return reader;
 }
 
-/** Returns the newest state that a backup and the history of its cluster give. */
+/**
+ * Returns the newest state that a backup and the history of its cluster give.
+ *
+ * @throws {ReplicationError} `history-missing` if stored calls depend on a file that is missing.
+ */
 export async function rollForward(
   location: string,
   backup: BackupName,
@@ -41,9 +45,15 @@ export async function rollForward(
       replay.apply(record, LAST);
     }
   } catch (error) {
-    // The cluster was lost before it had stored a state after the missing records.
     if (!(error instanceof ReplicationError && error.code === "history-missing")) throw error;
+    const next = reader.timeline.links.find(({ file }) => file.from > markIn(replay.place));
+    if (!next) throw error;
+    const remedy =
+      "Put its files back or, to give up all later calls, move " +
+      `${next.file.name} and the files after it out of ${historyIn(location)}`;
+    throw new ReplicationError("history-missing", `${error.message}. ${remedy}`);
   }
+  // The cluster was lost before it had stored the state of a migration or a restore.
   const { head } = reader.timeline;
   if (markIn(replay.place) < head) {
     const reached = `the state of ${timeIn(replay.place)}`;
