@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { Consensus } from "@quorate/replication/member";
+import { withIdempotencyKey } from "@quorate/replication/replicate";
 import { pause } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { A, B, buy, createLab, type Node, PEERS, SoldOut, soupOf } from "./lab.ts";
@@ -99,6 +100,23 @@ export function roundCases(consensus: Consensus): void {
     const error = { name: "RangeError", message: "closed", until: 9 };
     await expect(done(follower!.actions.run())).rejects.toMatchObject(error);
     expect(await done(follower!.read(soupOf))).toBe(10);
+  });
+
+  test("a refusal in the log has no paths of the installation, which would change a seed's run", async () => {
+    const run = (state: any): void => void (state.text = "x".repeat(20_000));
+    const options = { actions: { buy, run }, quotaBytes: 10_000, serveClients: true };
+    const { startAll, connect, done } = createLab(consensus, options);
+    await startAll();
+    const client = await connect();
+    const { actions } = withIdempotencyKey(client, "key");
+    await done(actions.buy(1));
+    for (const [call, code] of [
+      [client.actions.run, "no-space"],
+      [actions.run, "key-reused"],
+    ]) {
+      const stack = expect.stringMatching(/^.+\n +at action "run" \(replicated state\)$/);
+      await expect(done(call())).rejects.toMatchObject({ code, stack });
+    }
   });
 
   test.each([

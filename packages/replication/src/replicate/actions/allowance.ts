@@ -1,6 +1,6 @@
-import { ReplicationError } from "../../replication-error.ts";
 import { requireWithinLimit } from "../state/engine-limits.ts";
 import type { Size } from "../state/state-size.ts";
+import { refusal } from "./refusal.ts";
 
 /** The quota of a cluster, which is the lowest of its members. */
 export interface Quota {
@@ -30,7 +30,7 @@ export class Allowance {
     if (growth.objects > 0) requireWithinLimit("state", used.objects + growth.objects);
     if (change.bytes >= 0 && growth.bytes > 0 && used.bytes + growth.bytes > this.#quota.bytes) {
       const problem = `this call would add ${growth.bytes} bytes, but ${describeUse(used.bytes, this.#quota)}`;
-      throw new ReplicationError("no-space", problem);
+      throw refusal("no-space", problem);
     }
     used.add(change).bytes += keyBytes;
   }

@@ -6,6 +6,7 @@ import { fingerprintOf } from "../keys/fingerprint.ts";
 import { bytesOfKey, type StoredKey, type StoredKeys } from "../keys/stored-keys.ts";
 import { decodeValue } from "../state/state-codec.ts";
 import type { Size } from "../state/state-size.ts";
+import { refusal } from "./refusal.ts";
 import { type BatchScope, type CallResult, rejected, runCall } from "./run-call.ts";
 
 /** The keys that the calls of one round see. */
@@ -28,11 +29,11 @@ export function runKeyedCall(scope: BatchScope, position: number, keys: RoundKey
   if (first && first.expiresAtMs > scope.timeMs) {
     if (first.fingerprint === fingerprint) return repeat(scope, first);
     const message = `the action ${describeValue(action)} was not applied, because its idempotency key belongs to a call with another action or other arguments`;
-    return rejected(new ReplicationError("key-reused", message));
+    return rejected(refusal("key-reused", message));
   }
   if (keys.committed.size + keys.added.size >= MAX_KEYS) {
     const message = `${MAX_KEYS} idempotency keys are stored; lower keyRetentionMs`;
-    return rejected(new ReplicationError("overloaded", message));
+    return rejected(refusal("overloaded", message));
   }
   let stored: StoredKey | undefined;
   const keepResult = (copy: unknown): unknown => {

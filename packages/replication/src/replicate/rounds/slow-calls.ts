@@ -2,7 +2,7 @@
 import type { Clock } from "@quorate/runtime";
 import { describeValue } from "@quorate/runtime/options/internal";
 import type { ReplicatedLog } from "../../replicated-log.ts";
-import { ReplicationError } from "../../replication-error.ts";
+import { refusal } from "../actions/refusal.ts";
 import type { Verdict } from "../actions/run-call.ts";
 import { isTimerCall, type LongRun } from "../entries/entry.ts";
 import type { Peers } from "../readiness/peers.ts";
@@ -221,7 +221,7 @@ export class SlowCalls {
     const reason = suspects.describeDelay(action, member);
     this.#delay = { reason, atMs: this.#parts.clock.now() };
     suspects.warn(action, reason);
-    if (!submission.isRepeat) return new ReplicationError("unavailable", reason);
+    if (!submission.isRepeat) return refusal("unavailable", reason);
     // The first attempt may still succeed.
     throw Object.assign(new Postponement(), { delayed: submission });
   }

@@ -1,7 +1,8 @@
 import { type Context, createContext, Script } from "node:vm";
 import { type Clock, type Random, systemRandom } from "@quorate/runtime";
 import { describeValue } from "@quorate/runtime/options/internal";
-import { ReplicationError } from "../../replication-error.ts";
+import type { ReplicationError } from "../../replication-error.ts";
+import { refusal } from "../actions/refusal.ts";
 
 /** `busy`: the work has used the processor, so it was not merely its process that was paused. */
 export type Interruption = "busy" | "idle";
@@ -59,7 +60,7 @@ export class Watchdog {
 
   tooSlow(kind: "action" | "query", name: string): ReplicationError {
     const message = `the ${kind} ${describeValue(name)} did not return within ${this.limitMs} ms, and had no effect; look for an endless loop, or raise actionTimeoutMs`;
-    return new ReplicationError("too-slow", message);
+    return refusal("too-slow", message);
   }
 }
 
