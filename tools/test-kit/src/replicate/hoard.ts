@@ -1,7 +1,7 @@
 /** Keeps the state of a simulated cluster near its quota, by adding and deleting large entries. */
 import { ReplicationError } from "@quorate/replication";
 import type { Replicated } from "@quorate/replication/replicate";
-import { pause } from "@quorate/runtime";
+import { type Clock, pause } from "@quorate/runtime";
 import type { NodeEnvironment, SwarmContext } from "@quorate/simulation";
 
 export interface HoardState {
@@ -13,6 +13,8 @@ const ENTRY_BYTES = 4_000;
 const QUOTAS = [60_000, 80_000];
 /** For what may exceed the quota: the errors of failed timers, and new properties. */
 const SLACK_BYTES = 20_000;
+/** A node gets this many polls to find the removed entries that have a cycle. */
+const SCAN = { polls: 100, intervalMs: 50 };
 
 export const HOARD_ACTIONS: {
   hoard(state: HoardState, id: number): void;
@@ -28,7 +30,7 @@ export const HOARD_ACTIONS: {
   },
 };
 
-type Node = Pick<Replicated<HoardState, typeof HOARD_ACTIONS>, "actions" | "status">;
+type Node = Pick<Replicated<HoardState, typeof HOARD_ACTIONS>, "actions" | "readLocal" | "status">;
 
 export class Hoard {
   readonly #context: Pick<SwarmContext<unknown>, "cover" | "core">;
@@ -60,14 +62,30 @@ export class Hoard {
         this.#refused.add(id);
         isFull = true;
       }
-      const { stateBytes } = node.status();
-      if (stateBytes > Math.max(...QUOTAS) + SLACK_BYTES)
-        throw new Error(`the state has grown to ${stateBytes} bytes, beyond every quota`);
+      await checkSize(node, clock);
     }
   }
 
   checkEnd({ hoard = new Map() }: HoardState): void {
     if (!this.#refused.isDisjointFrom(hoard))
       throw new Error("a full state has applied a refused call");
+  }
+}
+
+/**
+ * The entries that are present must always fit. A follower that applies a backlog counts the removed
+ * ones with a cycle until its next scan, so the size that a serving node reports must fit soon.
+ */
+async function checkSize(node: Node, clock: Clock): Promise<void> {
+  const quotaBytes = Math.max(...QUOTAS);
+  for (let polls = 0; ; polls++) {
+    const { stateBytes, isReady } = node.status();
+    if (stateBytes <= quotaBytes + SLACK_BYTES || !isReady) return;
+    const entries = node.readLocal(({ hoard }) => hoard?.size ?? 0);
+    if (entries * ENTRY_BYTES > quotaBytes || polls === SCAN.polls) {
+      const size = `${stateBytes} bytes with ${entries} entries`;
+      throw new Error(`the state has grown to ${size}, beyond every quota`);
+    }
+    await pause(clock, SCAN.intervalMs);
   }
 }
