@@ -48,6 +48,19 @@ export function clockCases(consensus: Consensus): void {
     },
   );
 
+  test("a node that was cut off for long does not use its wrong clock for a waiting call", async () => {
+    const { startAll, done, clock, skewsMs, isolate, heal } = createClockLab();
+    const node = (await startAll()).find((each) => !each.status().isLeader)!;
+    skewsMs.set(node.address, HOUR_MS);
+    await clock.advance(2_000);
+    isolate(node.address);
+    await clock.advance(8_000);
+    const call = node.actions.run();
+    await clock.advance(10);
+    heal();
+    expect(await done(call)).toBeLessThanOrEqual(clock.now());
+  });
+
   test("this.now follows a jump of all clocks, and only repair() sets it back", async () => {
     const { startAll, done, clock, skewsMs, expectTime } = createClockLab();
     const [a, b] = await startAll();

@@ -4,7 +4,8 @@
  * nodes restore and take backups, and a deployment adds an action and a property, edits an action,
  * or has a new version with or without a migration. That version is rolled out, or started after all
  * nodes have stopped. Some calls set a timer that fails. Depending on the seed, all nodes repeat
- * calls that have an idempotency key, and a few calls and timers never return.
+ * calls that have an idempotency key, a few calls and timers never return, and some rounds reach the
+ * log after their outcome was reported as unknown.
  */
 import { isDeepStrictEqual } from "node:util";
 import { ReplicationError } from "@quorate/replication";
@@ -33,6 +34,7 @@ import { blockable } from "./blockable.ts";
 import { DrainWatch } from "./drain-watch.ts";
 import { Hoard, HOARD_ACTIONS, type HoardState } from "./hoard.ts";
 import { KeyedCalls } from "./keyed-calls.ts";
+import { withLateProposals } from "./late-proposals.ts";
 import { nodesInReach } from "./nodes-in-reach.ts";
 import { withWallTime } from "./with-wall-time.ts";
 
@@ -159,6 +161,8 @@ class ReplicateRun implements SwarmRun<Instance> {
   readonly #context: SwarmContext<Instance>;
   readonly #consensus: Consensus;
   readonly #slowRate: number;
+  /** The fraction of the rounds that reach the log late. */
+  readonly #lateRate: number;
   /** The number of calls that may still write more than one entry holds. */
   #largeCalls: number;
   /** The number of calls and timers that may still be endless. */
@@ -204,6 +208,7 @@ class ReplicateRun implements SwarmRun<Instance> {
     this.#killsSender = !this.#stopsAll && random.fork("sender").next() < 0.5;
     this.#deployment = this.#stopsAll ? "version" : isEdit ? "edit" : deployment;
     this.#slowRate = pick(random, [0, 0, 0.005, 0.02]);
+    this.#lateRate = pick(random.fork("late"), [0, 0, 0, 0.02]);
     this.#largeCalls = pick(random, [0, 0, 0, 2]);
     this.#wrongClock =
       random.next() < 0.6 && swarm.names.length > 1 ? pick(random, swarm.names) : undefined;
@@ -246,8 +251,14 @@ class ReplicateRun implements SwarmRun<Instance> {
       this.#context.world.clock.setTimer(0, () => this.#context.replace(name, () => true));
       return true;
     };
+    const lateness = random.fork("late");
+    const isLate = (): boolean => {
+      if (this.#context.core || lateness.next() >= this.#lateRate) return false;
+      this.#context.cover("late rounds");
+      return true;
+    };
     const node = await replicateWith(
-      dyingBeforeInstall(consensus, dies),
+      withLateProposals(dyingBeforeInstall(consensus, dies), clock, isLate),
       {
         directory: "/data",
         quotaBytes: this.#hoard?.nextQuotaBytes(),
@@ -307,8 +318,8 @@ class ReplicateRun implements SwarmRun<Instance> {
     const upgradeIntervalMs = pick(random, this.#deployment === "edit" ? [4_000] : [1_000, 4_000]);
     const upgradesAtOnce = pick(random, this.#deployment === "edit" ? [1] : [1, 5]);
     const stopsCleanly = random.next() < 0.5;
-    const isQuiet = this.#deployment === "none" && this.#slowRate === 0 && !this.#usesBackups;
-    if (isQuiet && this.#wrongClock !== undefined) void this.#cutOff(this.#wrongClock);
+    if (this.#deployment === "none" && this.#wrongClock !== undefined)
+      void this.#cutOff(this.#wrongClock);
     for (let elapsedMs = 0; ; elapsedMs += 1_000) {
       await world.sleep(1_000);
       const isTime = elapsedMs >= upgradeAtMs;
@@ -636,6 +647,7 @@ export function replicateTarget(name: string, consensus: Consensus): SimulationT
     name,
     coverage: [
       "unknown outcomes",
+      "late rounds",
       "slow actions",
       "interrupted trials",
       "actions at their limit",
