@@ -52,7 +52,8 @@ function faultsInNames(parts: readonly ArchivedPart[]): PartFault[] {
       chains ??= new Chains(parts);
       faults.push({ part, error: chains.gapBefore(part) });
     }
-    const span = `${startOf(part)} ${part.revision} ${part.mark}`;
+    // Release 0.3.0 does not see the parts that have a store ID, so it may repeat one.
+    const span = `${startOf(part)} ${part.revision} ${part.mark} ${part.storeId}`;
     const original = bySpan.get(span);
     if (original) {
       const error = new KvError("wrong-part", `the part duplicates ${original.name}`);

@@ -66,6 +66,20 @@ function useLegacyNames(): void {
 }
 
 describe("histories", () => {
+  it("a part that 0.3.0 repeats, because it does not see those with a store ID, is no fault", async () => {
+    const store = identified(storeWith("1"));
+    await archive.create(store);
+    const { part } = await archive.create(write(store, "2"));
+    const later = part!.name.replace("T00", "T01");
+    objects.contents.set(later.replace("_shop", ""), objects.contents.get(part!.name)!);
+    expect(await archive.parts()).toHaveLength(3);
+    expect(await archive.verify()).toEqual([]);
+    await archive.create(write(store, "3"));
+    expect(await valueAt()).toBe("3");
+    objects.contents.set(later, objects.contents.get(part!.name)!);
+    expect(await archive.verify()).toMatchObject([{ part: { name: later } }]);
+  });
+
   it.each(["incremental", "differential", "full"] as const)(
     "another store with the same last write is refused, or starts a new history (%s)",
     async (kind) => {
