@@ -192,6 +192,34 @@ describe.skipIf(!CHROMIUM)(`the built site ${WHERE_CHROMIUM}`, () => {
     }
   });
 
+  it("starts a new run after Copy link, Reset and a reload", async () => {
+    const page = await open("/how-it-works/raft", { reducedMotion: "reduce" });
+    await press(page, "Crash A");
+    await press(page, "Copy link");
+    await page.waitForURL(/#run=/);
+    await press(page, "Reset");
+    await page.reload();
+    await show(page);
+    expect(await button(page, "Crash A").count()).toBe(1);
+  });
+
+  it.each(["raft", "paxos", "zab"])(
+    "keeps the widest value inside its cell of the %s log, on a phone",
+    async (name) => {
+      const page = await open(`/how-it-works/${name}`, PHONE);
+      await main(page).getByRole("textbox", { name: "Value" }).fill("WWW");
+      await page.keyboard.press("Enter");
+      const marginsPx = await cells(page, "A", /^WWW,/)
+        .locator(".cell")
+        .evaluate((cell) => {
+          const { left, right } = cell.getBoundingClientRect();
+          const parts = [...cell.children].map((part) => part.getBoundingClientRect());
+          return parts.flatMap((part) => [part.left - left, right - part.right]);
+        });
+      expect(Math.min(...marginsPx)).toBeGreaterThanOrEqual(0);
+    },
+  );
+
   it("continues a run when the reader returns to its page", async () => {
     const page = await open("/how-it-works/raft");
     await press(page, "Crash A");

@@ -5,6 +5,8 @@ export const CLIENTS = 4;
 export const MEASURED_MS = 20_000;
 const WARM_UP_MS = 2_000;
 export const DURATION_MS: number = WARM_UP_MS + MEASURED_MS;
+const QUARTER_MS = DURATION_MS / 4;
+const SAMPLES_PER_QUARTER = 50;
 
 /** The policies that need neither weights nor keys. */
 export const POLICIES = {
@@ -70,13 +72,25 @@ export function measure(policy: Policy, conditions: Conditions): Outcome {
     return instance;
   };
   const { shares, p50Ms, p99Ms, p999Ms } = simulate(scenario, recorded, { seed });
-  const servers = slowdowns.map((slowdown, at) => {
-    const share = shares[at]! / slowdowns.length;
-    return {
-      share,
-      isOverloaded: share * requestsPerSecond * MEAN_SERVICE_MS * slowdown > 1_000,
-      requests: requests[at]!,
-    };
-  });
+  const servers = requests.map((handled, at) => ({
+    share: shares[at]! / slowdowns.length,
+    isOverloaded: hasGrowingQueue(handled),
+    requests: handled,
+  }));
   return { policy, servers, p50Ms, p99Ms, p999Ms };
+}
+
+/** The number of requests in a server's queue, without the one that it is handling. */
+export function waitingAt(requests: readonly Request[], nowMs: number): number {
+  const present = requests.filter(({ startMs, endMs }) => startMs <= nowMs && nowMs < endMs);
+  return Math.max(0, present.length - 1);
+}
+
+/** Whether the queue stays longer throughout the run's last quarter than it ever was in the first. */
+function hasGrowingQueue(requests: readonly Request[]): boolean {
+  const lengthsFrom = (startMs: number): readonly number[] =>
+    Array.from({ length: SAMPLES_PER_QUARTER }, (_, at) =>
+      waitingAt(requests, startMs + (at * QUARTER_MS) / SAMPLES_PER_QUARTER),
+    );
+  return Math.min(...lengthsFrom(DURATION_MS - QUARTER_MS)) > Math.max(...lengthsFrom(0));
 }

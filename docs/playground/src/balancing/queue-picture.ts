@@ -1,6 +1,6 @@
 import { html, nothing, svg, type TemplateResult } from "lit-html";
 import { colorStyle } from "../controls.ts";
-import type { Outcome, Request } from "./experiment.ts";
+import { type Outcome, type Request, waitingAt } from "./experiment.ts";
 
 const WIDTH = 320;
 const LANE_HEIGHT = 30;
@@ -23,12 +23,7 @@ export function queuePicture(
   nowMs: number,
 ): TemplateResult {
   const middle = (servers.length * LANE_HEIGHT) / 2;
-  const waiting = servers.map(({ requests }) =>
-    Math.max(
-      0,
-      requests.filter(({ startMs, endMs }) => startMs <= nowMs && nowMs < endMs).length - 1,
-    ),
-  );
+  const waiting = servers.map(({ requests }) => waitingAt(requests, nowMs));
   const lanes = servers.map(({ requests }, at) => {
     const y = (at + 0.5) * LANE_HEIGHT;
     const dots = positionsOf(requests, nowMs).map((x) => {

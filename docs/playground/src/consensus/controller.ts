@@ -23,6 +23,8 @@ export class Controller {
   notice = "";
   #timer: ReturnType<typeof setTimeout> | undefined;
   #writes = 0;
+  /** Whether the link in the address bar is this playground's. A page can have several. */
+  #ownsLink = false;
   readonly #onChange: () => void;
 
   constructor(run: Run, onChange: () => void) {
@@ -44,12 +46,14 @@ export class Controller {
   open(algorithm: Algorithm, scenario?: Scenario): void {
     const { scenarios } = ALGORITHMS[algorithm];
     const counterpart = scenarios.find(({ id }) => id === this.run.scenario.id) ?? scenarios[0];
+    this.#removeLink();
     this.#replace(new Run({ algorithm, scenario: scenario ?? counterpart }));
   }
 
   /** Replays the run in the page's URL, if there is one. */
   openLink(): void {
     if (!location.hash.startsWith(RUN_FRAGMENT)) return;
+    this.#ownsLink = true;
     try {
       this.#replace(new Run(parseLink(location.hash)));
     } catch (error) {
@@ -62,6 +66,7 @@ export class Controller {
 
   async copyLink(): Promise<void> {
     history.replaceState(history.state, "", formatLink(this.run));
+    this.#ownsLink = true;
     try {
       await navigator.clipboard.writeText(location.href);
       this.#notify("The link to this run was copied.");
@@ -142,6 +147,12 @@ export class Controller {
     this.#stopTimer();
     this.run = run;
     this.#notify("");
+  }
+
+  /** Removes the run from the address bar, so that a reload does not bring it back. */
+  #removeLink(): void {
+    if (!this.#ownsLink || !location.hash.startsWith(RUN_FRAGMENT)) return;
+    history.replaceState(history.state, "", location.pathname + location.search);
   }
 
   #notify(notice: string): void {

@@ -3,6 +3,7 @@ import { adoptStyles, formatPercent, slider } from "../controls.ts";
 import styles from "./hashing.css";
 import {
   type Change,
+  describeSpread,
   hasMoved,
   KEY_COUNT,
   NODE_NAMES,
@@ -104,6 +105,6 @@ function summary(
     `${KEY_COUNT} keys on the ring: only those that ${node} ${isAddition ? "took over" : "had"}. ` +
     `Modulo hashing went from hash % ${before.length} to hash % ${after.length} and moved ` +
     `${modulo.filter(hasMoved).length}, including ${needless.length} between nodes that did not change. ` +
-    `On the ring, each node has ${Math.min(...counts)} to ${Math.max(...counts)} keys; more virtual nodes even that out.`
+    describeSpread(counts)
   );
 }

@@ -49,3 +49,12 @@ export function placeKeys({ before, after, virtualNodes }: Change): Placements {
 export function hasMoved({ from, to }: PlacedKey): boolean {
   return from !== to;
 }
+
+/** Describes how even the ring is, given the number of keys of each node. */
+export function describeSpread(counts: readonly number[]): string {
+  const fewest = Math.min(...counts);
+  const most = Math.max(...counts);
+  if (counts.length === 1) return `The only node has all ${most} keys.`;
+  if (fewest === most) return `On the ring, each node has ${most} keys.`;
+  return `On the ring, each node has ${fewest} to ${most} keys; more virtual nodes even that out.`;
+}
