@@ -2,13 +2,14 @@ import { embedPlaygrounds } from "@quorate/playground/embed";
 import { PLAYGROUND_BUNDLES } from "@quorate/playground/vite-plugin";
 import { defineConfig } from "vitepress";
 import { NESTED_PAGES, PREFIX, REPOSITORY_URL } from "./addresses.ts";
+import { anchorOf, anchorWarningRows } from "./anchors.ts";
 import { PUBLIC_DIRECTORY, VERSION } from "./entry-points.ts";
+import { foldIndex } from "./folded-index.ts";
 import { linkWithinSite } from "./links.ts";
 import { writeLlmsTxt } from "./llms-txt.ts";
+import { SEARCH } from "./search.ts";
 import { CHANGELOGS, pagerOf, SIDEBAR, STATIC_PAGE } from "./sidebar.ts";
 import { responsiveTables, TABLE_STYLES } from "./tables.ts";
-
-const UNSEARCHED = /^(design|changelog)\/|(DESIGN|CHANGELOG)\.md$|upgrading[\w-]*\.md$/;
 
 /** Three nodes, two of them lit: a quorum. */
 const ICON = `data:image/svg+xml,${encodeURIComponent(
@@ -44,7 +45,10 @@ export default defineConfig({
   },
   vite: { publicDir: PUBLIC_DIRECTORY, plugins: [PLAYGROUND_BUNDLES] },
   markdown: {
+    anchor: { slugify: anchorOf },
     config(markdown) {
+      foldIndex(markdown);
+      anchorWarningRows(markdown);
       linkWithinSite(markdown);
       responsiveTables(markdown);
       embedPlaygrounds(markdown);
@@ -55,26 +59,7 @@ export default defineConfig({
   }),
   buildEnd: writeLlmsTxt,
   themeConfig: {
-    search: {
-      provider: "local",
-      options: {
-        _render: (source, page, markdown) =>
-          markdown.render(searchedPart(source, page.relativePath), page),
-        miniSearch: {
-          searchOptions: {
-            // Many options start with a word such as "timeout", and must not displace its guides.
-            boostDocument: (id: string) => (id.includes("/options/") ? 0.5 : 1),
-          },
-          options: {
-            // This function is sent to the browser as text, so it must use nothing outside itself.
-            processTerm: (term: string) =>
-              /^(an?|are|can|do|does|for|how|i|in|is|my|of|on|the|to|what|why|with)$/i.test(term)
-                ? null
-                : term.toLowerCase(),
-          },
-        },
-      },
-    },
+    search: { provider: "local", options: SEARCH },
     nav: [
       { text: "Getting started", link: "/getting-started" },
       { text: "Tutorial", link: "/build-your-own-cluster" },
@@ -96,12 +81,3 @@ export default defineConfig({
     outline: [2, 3],
   },
 });
-
-/** The part of a page's Markdown that the search covers. */
-function searchedPart(source: string, path: string): string {
-  // Designs, changelogs and upgrade steps mention every topic, but are not how a user gets a task done.
-  if (UNSEARCHED.test(path)) return "";
-  if (!/^(docs\/)?options\//.test(path)) return source;
-  // An option or a function is found by its name, which keeps the index small.
-  return source.replaceAll(/<!-- copy -->[^]*?<!-- end of copy -->|^[^#\n].*/gm, "");
-}

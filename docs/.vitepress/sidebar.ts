@@ -35,6 +35,8 @@ export const SIDEBAR: DefaultTheme.SidebarItem[] = [
       { text: "Installing", link: "/installing" },
       { text: "The recipe", link: "/recipe" },
       { text: "Glossary", link: "/glossary" },
+      { text: "All guides", link: "/reference/" },
+      { text: "API index", link: "/options/functions" },
     ],
   },
   {
@@ -94,6 +96,8 @@ export const SIDEBAR: DefaultTheme.SidebarItem[] = [
     text: "Releases",
     items: [
       { text: "Upgrading", link: "/upgrading" },
+      { text: "Upgrading from 0.2", link: "/upgrading-from-0-2" },
+      { text: "Upgrading from early builds", link: "/upgrading-early-builds" },
       { text: "Comparing two builds", link: "/comparing-builds" },
       { text: "CI and releases", link: "/ci-and-releases" },
     ],

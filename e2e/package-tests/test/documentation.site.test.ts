@@ -20,7 +20,98 @@ async function open(path, width = 1_280) {
   return page;
 }
 
+/** The matches of `pattern` in a page of the manual. */
+function namesIn(document, pattern) {
+  return readFileSync(join(ROOT, "docs", document), "utf8").match(pattern);
+}
+
+function builtPages() {
+  return readdirSync(SITE, { recursive: true, encoding: "utf8" }).filter(
+    (file) => file.endsWith(".html") && !file.startsWith("source/"),
+  );
+}
+
+/** Enters each query into the search box, and returns its results, best first. */
+async function search(queries) {
+  const page = await open("/getting-started");
+  await page.getByRole("button", { name: "Search" }).click();
+  await page.getByRole("searchbox").fill("quorum");
+  await page.locator(".VPLocalSearchBox .result").first().waitFor();
+  // The search box waits for a pause in the typing, which this clock skips.
+  await page.clock.install();
+  const found = [];
+  for (const query of queries) {
+    await page.getByRole("searchbox").fill(query);
+    await page.clock.fastForward(1_000);
+    const results = await page.locator(".VPLocalSearchBox .result").evaluateAll((links) =>
+      links.map((link) => ({
+        url: link.getAttribute("href"),
+        title: link.ariaLabel.split(" > ").at(-1),
+      })),
+    );
+    found.push({ query, results });
+  }
+  return found;
+}
+
 describe("the search", () => {
+  it("offers the row of every warning code first, and each row has that anchor", async () => {
+    const codes = namesIn("warnings.md", /(?<=^\| `)QUORATE_\w+/gm);
+    const ids = codes.map((code) => code.toLowerCase());
+    expect((await search(codes)).map(({ results }) => results[0]?.url)).toEqual(
+      ids.map((id) => `${site.prefix}/warnings#${id}`),
+    );
+    const page = await open("/warnings");
+    expect(await page.locator("tr[id]").evaluateAll((rows) => rows.map(({ id }) => id))).toEqual(
+      ids,
+    );
+  });
+
+  it("scrolls to the row of a warning code", async () => {
+    const page = await open("/getting-started");
+    await page.getByRole("button", { name: "Search" }).click();
+    await page.getByRole("searchbox").fill("QUORATE_STATE_QUOTA");
+    await page.getByRole("link", { name: "Warning codes > QUORATE_STATE_QUOTA" }).click();
+    await expect.poll(() => isInView(page.locator("#quorate_state_quota"))).toBe(true);
+  });
+
+  it("offers every function and class among the first three results", async () => {
+    const names = new Set(namesIn("options/functions.md", /(?<=^### )\w+/gm));
+    const missed = (await search(names)).filter(
+      ({ query, results }) =>
+        !results
+          .slice(0, 3)
+          .some(({ url, title }) => url.includes("/functions#") && title.split("(")[0] === query),
+    );
+    expect(missed).toEqual([]);
+  });
+
+  it("offers a section about each term of the glossary first", async () => {
+    const missed = (await search(namesIn("glossary.md", /(?<=^## ).+/gm))).filter(
+      ({ query, results }) => !results[0]?.title.toLowerCase().includes(query.toLowerCase()),
+    );
+    expect(missed.map(({ query, results }) => [query, results[0]])).toEqual([]);
+  });
+
+  it("offers the guide to a concept first", async () => {
+    const guides = {
+      mutex: "distributed-lock",
+      semaphore: "distributed-lock",
+      "leader election": "distributed-lock-election",
+      "sticky sessions": "load-balancer-sessions",
+      "reverse proxy": "load-balancer-http",
+      "service discovery": "registry",
+      "point-in-time recovery": "replication-history",
+      CDC: "stream-postgres-changes",
+      logrotate: "stream-log-rotation",
+      saga: "transactions-sagas",
+    };
+    const found = await search(Object.keys(guides));
+    expect(found.map(({ results }) => results[0]?.url.split("#")[0])).toEqual(
+      Object.values(guides).map((name) => `${site.prefix}/reference/${name}`),
+    );
+  });
+
   it.each([
     ["electionTimeoutMs", "NodeOptions", "start an election"],
     ["memoryBytes", "RunOptions", "The memory limit for the process"],
@@ -47,6 +138,61 @@ describe("the search", () => {
   });
 });
 
+/** Whether a reader sees the middle of an element, which nothing covers or clips. */
+function isInView(locator) {
+  return locator.evaluate((element) => {
+    const { x, y, width, height } = element.getBoundingClientRect();
+    return element.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+  });
+}
+
+function currentEntry(page) {
+  return page.locator(".VPSidebar .is-active > .item a");
+}
+
+describe("the sidebar", () => {
+  it("has an entry for every page but the front page", async () => {
+    const page = await open("/getting-started");
+    const listed = await page
+      .locator(".VPSidebar a")
+      .evaluateAll((links) => links.map((link) => link.pathname));
+    const unlisted = builtPages()
+      .filter((file) => !/^(api\/|404\.html|index\.html)/.test(file))
+      .map((file) => `${site.prefix}/${file.replace(/(index)?\.html$/, "")}`)
+      .filter((path) => !listed.includes(path));
+    expect(unlisted).toEqual([]);
+  });
+
+  it.each(["/reference/", "/reference/stream-benchmarks", "/reference/wal", "/ci-and-releases"])(
+    "shows the entry of %s when the page is loaded",
+    async (path) => {
+      const page = await open(path);
+      await expect.poll(() => isInView(currentEntry(page))).toBe(true);
+      expect(await currentEntry(page).getAttribute("href")).toBe(site.prefix + path);
+    },
+  );
+
+  it("shows the entry of a page that a link opens, also in the menu of a phone", async () => {
+    for (const width of [1_280, 375]) {
+      const page = await open("/reference/", width);
+      await page.locator("summary", { hasText: "power loss" }).click();
+      await page.locator(".vp-doc").getByRole("link", { name: "Use the write-ahead log" }).click();
+      await page.getByRole("heading", { name: "Use the write-ahead log" }).waitFor();
+      if (width === 375) await page.getByRole("button", { name: "Menu" }).click();
+      await expect.poll(() => isInView(currentEntry(page))).toBe(true);
+      expect(await currentEntry(page).innerText()).toBe("Use the write-ahead log");
+    }
+  });
+});
+
+it("the index of the reference folds the guides of each package", async () => {
+  const page = await open("/reference/");
+  expect((await page.locator(".vp-doc summary code:first-child").allInnerTexts()).sort()).toEqual(
+    readdirSync(join(ROOT, "packages")).sort(),
+  );
+  expect(await page.locator(".vp-doc details a:visible").count()).toBe(0);
+});
+
 describe("the pager", () => {
   it(
     "leads through every page of the sidebar once, in both directions",
@@ -57,8 +203,9 @@ describe("the pager", () => {
         .locator(".VPSidebar a:not([target])")
         .evaluateAll((links) => links.map((link) => link.pathname));
       expect(listed).toEqual([...new Set(listed)]);
-      expect(await page.evaluate(followPager, "next")).toEqual(listed);
-      expect(await page.evaluate(followPager, "prev")).toEqual(listed.toReversed());
+      expect(await page.evaluate(followPager)).toEqual(
+        listed.map((path, at) => ({ path, previous: listed[at - 1] })),
+      );
     },
   );
 
@@ -70,25 +217,19 @@ describe("the pager", () => {
     const page = await open(path);
     expect(await page.locator(".pager-link.next").getAttribute("href")).toBe(site.prefix + next);
   });
-
-  it.each(["/upgrading-early-builds", "/reference/", "/options/functions"])(
-    "is absent from %s, which the sidebar does not list",
-    async (path) => {
-      const page = await open(path);
-      expect(await page.locator(".vp-doc h1").count()).toBe(1);
-      expect(await page.locator(".pager-link").count()).toBe(0);
-    },
-  );
 });
 
-/** Runs in the browser. Clicks Previous or Next until there is none, and returns the pages shown. */
-async function followPager(direction) {
-  const visited = [location.pathname];
+/** Runs in the browser. Clicks Next until there is none, and returns each page with its Previous link. */
+async function followPager() {
+  const visited = [];
   for (;;) {
-    const link = document.querySelector(`.pager-link.${direction}`);
+    const previous = document.querySelector(".pager-link.prev")?.pathname;
+    visited.push({ path: location.pathname, previous });
+    const link = document.querySelector(".pager-link.next");
     if (link === null) return visited;
     const { pathname } = link;
-    if (visited.includes(pathname)) throw new Error(`The pager returns to ${pathname}`);
+    if (visited.some(({ path }) => path === pathname))
+      throw new Error(`The pager returns to ${pathname}`);
     const content = document.querySelector(".vp-doc > div");
     await new Promise((resolve) => {
       const observer = new MutationObserver(() => {
@@ -100,7 +241,6 @@ async function followPager(direction) {
       link.click();
     });
     if (document.querySelector(".NotFound")) throw new Error(`${pathname} shows a 404`);
-    visited.push(location.pathname);
   }
 }
 
@@ -224,5 +364,25 @@ it("every link and image of every page leads to a file under the site's prefix",
         .filter((href) => !served.has(new URL(href, `${site.url}/${file}`).pathname))
         .map((href) => `${file}: ${href}`);
     });
+  expect(broken.slice(0, 20)).toEqual([]);
+});
+
+it("every link to a section leads to an anchor of its page", () => {
+  const pages = builtPages().map((file) => ({
+    url: `${site.url}/${file.replace(/(?<!^api\/.*)(index)?\.html$/, "")}`,
+    html: readFileSync(join(SITE, file), "utf8"),
+  }));
+  const anchors = new Set(
+    pages.flatMap(({ url, html }) =>
+      Array.from(html.matchAll(/ id="([^"]+)"/g), ([, id]) => new URL(`#${id}`, url).href),
+    ),
+  );
+  const broken = pages.flatMap(({ url, html }) =>
+    Array.from(html.matchAll(/<a\b[^>]*? href="(?![a-z]+:)([^"#]*#[^"]+)"/g), ([, href]) => href)
+      // Such a fragment holds a run of the playground.
+      .filter((href) => !href.includes("#run="))
+      .filter((href) => !anchors.has(new URL(href, url).href))
+      .map((href) => `${url}: ${href}`),
+  );
   expect(broken.slice(0, 20)).toEqual([]);
 });
