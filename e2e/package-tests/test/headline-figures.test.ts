@@ -16,14 +16,40 @@ const ROWS = /^## Speed\n([^]*?)^## /m
 
 const isRounded = (figure, value) => [2, 3].some((n) => Number(value.toPrecision(n)) === figure);
 
-it.each(ROWS)("the README's figures $figures are from one case of a stored report", (row) => {
-  const [ours, theirs] = row.figures;
-  const cases = globSync(join(ROOT, "docs/benchmarks/*.json"))
-    .flatMap((path) => JSON.parse(readFileSync(path, "utf8")).rows)
-    .filter(({ value }) => isRounded(ours, value))
-    .filter(({ peers }) => Object.values(peers).some((value) => isRounded(theirs, value)));
-  expect(cases).not.toEqual([]);
+const CASES = globSync(join(ROOT, "docs/benchmarks/*.json")).flatMap(
+  (path) => JSON.parse(readFileSync(path, "utf8")).rows,
+);
+/** A report also lists Quorate's other algorithms and layers among a case's peers. */
+const OWN = /Quorate|replicate\(\)|bare Raft/;
+
+const isRate = ({ unit }) => unit.endsWith("/s");
+
+/** The figure of a case's fastest peer: the highest rate, or the shortest time. */
+function fastestPeerOf(measured) {
+  const figures = Object.entries(measured.peers)
+    .filter(([name]) => !OWN.test(name))
+    .map(([, figure]) => figure);
+  return isRate(measured) ? Math.max(...figures) : Math.min(...figures);
+}
+
+function caseOf({ figures: [ours, theirs] }) {
+  return CASES.find(
+    (each) => isRounded(ours, each.value) && isRounded(theirs, fastestPeerOf(each)),
+  );
+}
+
+it.each(ROWS)("the README's figures $figures are those of a case and its fastest peer", (row) => {
+  expect(caseOf(row)).toBeDefined();
 });
+
+it.each(ROWS.filter(({ ahead }) => ahead !== "level"))(
+  "the README names the faster side of $figures",
+  (row) => {
+    const [ours, theirs] = row.figures;
+    const isAhead = isRate(caseOf(row)) ? ours > theirs : ours < theirs;
+    expect(row.ahead).toBe(isAhead ? "Quorate" : "the peer");
+  },
+);
 
 it.each(ROWS)("the README calls $figures level exactly if they are within a quarter", (row) => {
   expect(row.ahead === "level").toBe(Math.max(...row.figures) <= 1.25 * Math.min(...row.figures));
