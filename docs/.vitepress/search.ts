@@ -5,7 +5,7 @@ import { SEARCH_TERMS } from "./search-terms.ts";
 /** Designs, changelogs, upgrade steps and the index mention every topic, but get no task done. */
 const UNSEARCHED = /(DESIGN|CHANGELOG|upgrading[\w-]*|reference\/index)\.md$/;
 
-/** The functions in `miniSearch` are sent to the browser as text, so they use nothing outside themselves. */
+/** The functions in `miniSearch` reach the browser as text, so they must be self-contained. */
 export const SEARCH: DefaultTheme.LocalSearchOptions = {
   _render: (source, page, markdown) =>
     markdown.render(searchedPart(source, page.relativePath), page),
@@ -14,11 +14,12 @@ export const SEARCH: DefaultTheme.LocalSearchOptions = {
       // One changed letter turns a short word, such as "CDC", into an unrelated one.
       fuzzy: (term) => (term.length > 4 ? 0.2 : false),
       boostDocument: (id, term, stored) => {
-        const title = String(stored?.["title"]).toLowerCase().replace("()", "");
+        const { title, titles } = stored as { title: string; titles: readonly string[] };
+        const isNamed = title.toLowerCase().replace("()", "") === term;
         // Many options start with a word such as "timeout", and must not displace its guides.
-        if (id.includes("/options/")) return id.includes("/functions#") && title === term ? 2 : 0.5;
+        if (id.includes("/options/")) return id.includes("/functions#") && isNamed ? 2 : 0.5;
         // The start of a page comes before a section of another page.
-        return (stored?.["titles"] as readonly string[]).length === 0 ? 1.5 : 1;
+        return titles.length === 0 ? 1.5 : 1;
       },
     },
     options: {
