@@ -1,6 +1,7 @@
 /** A definition whose every call shows the state before and after it, and the checks of its feed. */
 import { deepStrictEqual, ok } from "node:assert/strict";
 import { type Change, defineState } from "@quorate/replication/replicate";
+import { withoutFrames } from "../without-frames.ts";
 
 export const ACCOUNTS = ["acme", "globex", "initech"];
 export const TOPIC = "bookings";
@@ -23,7 +24,7 @@ export const accounts = defineState({
     book({ sums }, account: string, id: number, _padding: string): Sums {
       const before = { ...sums };
       sums[account] = (31 * sums[account]! + id) % 1_000_003;
-      if (id > 0 && id % 7 === 0) throw new RangeError("declined");
+      if (id > 0 && id % 7 === 0) throw withoutFrames(new RangeError("declined"));
       this.emit(TOPIC, { id, before, after: { ...sums } });
       return sums;
     },
@@ -33,6 +34,9 @@ export const accounts = defineState({
   },
   migrate: ({ sums }: { sums: Sums }) => ({ sums: { ...sums, acme: MIGRATED_SUM } }),
 });
+
+// The history compresses a digest of the actions' source text, which a bundler changes.
+for (const [name, action] of Object.entries(accounts.actions)) action.toString = () => name;
 
 export type Accounts = typeof accounts;
 export type AccountChange = Change<Accounts["actions"], Booking>;
