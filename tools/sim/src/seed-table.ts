@@ -90,8 +90,10 @@ export const RARE_SEEDS: Readonly<Record<string, readonly number[]>> = {
   "cluster-raft": [22],
   "cluster-paxos": [6, 10, 22],
   "paxos-disk-loss": [22],
-  "raft-replicate": [21, 7, 8, 11],
+  "raft-replicate": [21, 7, 8, 11, 12],
   "paxos-replicate": [33, 7, 8],
   zab: [21],
-  "zab-replicate": [64, 8, 10, 16],
+  "zab-replicate": [64, 8, 10],
+  "raft-history": [10, 14],
+  "paxos-history": [10],
 };

@@ -19,7 +19,7 @@ export function withLateProposals(
     let isDelaying = false;
     node.propose = (command, ...rest) => {
       if (isDelaying) return Promise.resolve({ kind: "rejected", reason: "overloaded" });
-      const isRound = Buffer.from(command.subarray(0, 20)).includes("round");
+      const isRound = Buffer.from(command.subarray(0, 24)).includes("round");
       if (!isRound || !isLate()) return propose(command, ...rest);
       isDelaying = true;
       clock.setTimer(DELAY_MS, () => {
