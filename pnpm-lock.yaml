@@ -41,6 +41,9 @@ importers:
       '@opentelemetry/api':
         specifier: '*'
         version: 1.10.0
+      '@peculiar/asn1-schema':
+        specifier: ^3.3.1
+        version: 3.3.1(asn1js@4.1.0)
       '@peculiar/x509':
         specifier: ^3.2.0
         version: 3.2.0(@peculiar/asn1-schema@3.3.1(asn1js@4.1.0))(asn1js@4.1.0)
@@ -56,6 +59,9 @@ importers:
       ajv-formats:
         specifier: ^3.0.1
         version: 3.0.1(ajv@8.21.0)
+      asn1js:
+        specifier: ^4.1.0
+        version: 4.1.0
       bytes:
         specifier: ^3.1.2
         version: 3.1.2
@@ -662,6 +668,9 @@ importers:
       '@fastify/rate-limit':
         specifier: ^11.3.1
         version: 11.3.1
+      '@peculiar/asn1-schema':
+        specifier: ^3.3.1
+        version: 3.3.1(asn1js@4.1.0)
       '@peculiar/x509':
         specifier: ^3.2.0
         version: 3.2.0(@peculiar/asn1-schema@3.3.1(asn1js@4.1.0))(asn1js@4.1.0)
@@ -716,6 +725,9 @@ importers:
       ajv-formats:
         specifier: ^3.0.1
         version: 3.0.1(ajv@8.21.0)
+      asn1js:
+        specifier: ^4.1.0
+        version: 4.1.0
       cli-table3:
         specifier: ^0.6.5
         version: 0.6.5
