@@ -2,6 +2,7 @@ import { failureReason } from "@quorate/load-balancer/internal";
 import type { Clock, Timer } from "@quorate/runtime";
 import { timeOrderedId } from "@quorate/runtime/internal";
 import { Pool } from "undici";
+import { pacedConnector } from "./paced-connector.ts";
 import { generateReviews } from "./order-generator.ts";
 import type { ReviewRequest } from "../reviews.ts";
 import type { OrderRequest } from "../orders.ts";
@@ -129,7 +130,7 @@ export class HttpCaller implements AsyncDisposable {
   /** @param connections Maximum concurrent requests. Further requests wait. */
   constructor(url: string, connections: number, clock: Clock) {
     const timeouts = { headersTimeout: TIMEOUT_MS, bodyTimeout: TIMEOUT_MS };
-    this.#pool = new Pool(url, { connections, ...timeouts });
+    this.#pool = new Pool(url, { connections, connect: pacedConnector(), ...timeouts });
     this.#clock = clock;
   }
 
