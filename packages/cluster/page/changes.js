@@ -40,9 +40,9 @@ export class Changes {
         body ? { ...request, body: JSON.stringify(body) } : request,
       );
       this.#needsToken = response.status === 401 || response.status === 403;
-      // After a server error, the change may still have been applied.
-      const outcome =
-        response.status < 500 ? "Nothing was changed" : "The change was not confirmed";
+      // After a server error other than 503, the change may still have been applied.
+      const isRejected = response.status < 500 || response.status === 503;
+      const outcome = isRejected ? "Nothing was changed" : "The change was not confirmed";
       this.#error = response.ok ? "" : `${outcome}: ${(await response.json()).detail}`;
     } catch {
       this.#error = "The change was not confirmed: the server did not respond.";

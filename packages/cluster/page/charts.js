@@ -30,6 +30,7 @@ export class TimeChart {
   element = document.createElement("figure");
   #lines;
   #scale;
+  #formatTick;
   /** @type {HTMLElement[]} */
   #values = [];
   #plot = document.createElement("div");
@@ -46,10 +47,12 @@ export class TimeChart {
    * @param {string} title
    * @param {readonly Line[]} lines
    * @param {"linear" | "log"} [scale] of the values
+   * @param {(value: number) => string} [formatTick] Formats the labels of the value axis.
    */
-  constructor(title, lines, scale = "linear") {
+  constructor(title, lines, scale = "linear", formatTick = short) {
     this.#lines = lines;
     this.#scale = scale;
+    this.#formatTick = formatTick;
     this.element.className = "chart";
     this.#plot.setAttribute("aria-hidden", "true"); // The caption has the same values.
     this.element.append(this.#caption(title), this.#plot);
@@ -154,10 +157,11 @@ export class TimeChart {
         },
         {
           ...axis,
-          size: 44,
+          size: 56,
           space: 28,
           ...(isLog && { filter: decades, grid: { ...axis.grid, filter: decades } }),
-          values: (_, values) => values.map((value) => (value === null ? "" : short(value))),
+          values: (_, values) =>
+            values.map((value) => (value === null ? "" : this.#formatTick(value))),
         },
       ],
       series: [

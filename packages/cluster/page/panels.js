@@ -15,7 +15,7 @@ import { button, eventList, panel, processName, replica, table, toggle } from ".
 /** The column of buttons has no heading. */
 const BUTTONS = { name: "", className: "buttons" };
 /** With more shards, the table of nodes takes the full width of the page. */
-const MAX_SHARDS_BESIDE_EVENTS = 4;
+const MAX_SHARDS_BESIDE_EVENTS = 3;
 
 /**
  * Renders all panels except health and traffic.

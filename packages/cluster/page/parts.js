@@ -54,7 +54,7 @@ export function healthPanel(
         </div>
         ${actions}
       </div>
-      ${steps.length > 0 ? eventList(steps, "steps") : factList(facts)}
+      ${steps.length > 0 ? html`<div class="story">${eventList(steps, "steps")}</div>` : factList(facts)}
     </section>
   `;
 }

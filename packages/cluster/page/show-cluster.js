@@ -15,6 +15,7 @@ const MAX_EVENTS = 200;
 const NO_TOKEN =
   "Open the link that `up` printed, or enter a token. That of `up` is in the file admin-token " +
   "in its data directory.";
+const WRONG_TOKEN = `The gateway rejected this token. ${NO_TOKEN}`;
 
 /**
  * Renders the dashboard with optional custom panels, and updates it every second.
@@ -42,6 +43,8 @@ export function showCluster({
   let events = [];
   /** The reason why the data is stale. @type {string | undefined} */
   let trouble;
+  /** Why the last click on Metrics failed. */
+  let metricsError = "";
   const traffic = new TrafficCharts();
   const { prefix = "" } = document.documentElement.dataset;
   const deadLetters = new DeadLetters(show);
@@ -54,6 +57,7 @@ export function showCluster({
       const hasRecovered =
         state.health.level !== "bad" && (trouble || last?.health.level === "bad");
       if (hasRecovered) for (const changes of controls.values()) changes.dismiss();
+      if (trouble) metricsError = "";
       trouble = undefined;
       last = state;
       events = [...state.events.toReversed(), ...events].slice(0, MAX_EVENTS);
@@ -66,7 +70,7 @@ export function showCluster({
       show();
     },
     () => {
-      trouble = NO_TOKEN;
+      trouble = "authorization" in authorization() ? WRONG_TOKEN : NO_TOKEN;
       show();
     },
   );
@@ -88,6 +92,13 @@ export function showCluster({
     },
   };
 
+  /** @param {Event} event */
+  async function openMetrics(event) {
+    event.preventDefault();
+    metricsError = await openWithToken(`${prefix}/metrics`);
+    show();
+  }
+
   function show() {
     const health =
       last && !trouble
@@ -99,10 +110,15 @@ export function showCluster({
       name,
       time: last?.time,
       trouble,
-      links: html`${links} <a href="${prefix}/metrics" @click=${openWithToken}>Metrics</a>`,
+      links: html`${links}
+        <a href="${prefix}/metrics" @click=${openMetrics}>Metrics</a>
+        ${metricsError ? html`<p class="bad" role="alert">The metrics cannot be read: ${metricsError}</p>` : nothing}`,
     };
-    const buttons =
-      trouble === NO_TOKEN ? tokenField(refresh) : last ? demoButton(last, actions) : nothing;
+    const buttons = needsToken(trouble)
+      ? tokenField(refresh)
+      : last
+        ? demoButton(last, actions)
+        : nothing;
     const rest = last
       ? html`${traffic.elements(last.services.length > 0)}
         ${clusterPanels(last, events, actions, panels(last), settings, deadLetters.panel)}`
@@ -111,12 +127,26 @@ export function showCluster({
   }
 }
 
-/** Follows a link with the tab's token, which a navigation cannot send. @param {Event} event */
-async function openWithToken(event) {
-  event.preventDefault();
-  const { href } = /** @type {HTMLAnchorElement} */ (event.currentTarget);
-  const response = await fetch(href, { headers: authorization(), credentials: "omit" });
-  location.assign(URL.createObjectURL(await response.blob()));
+/**
+ * Opens a path with the tab's token, which a navigation cannot send.
+ *
+ * @param {string} path
+ * @returns {Promise<string>} The reason if that failed, or an empty string.
+ */
+async function openWithToken(path) {
+  try {
+    const response = await fetch(path, { headers: authorization(), credentials: "omit" });
+    if (!response.ok) return `the gateway responded with status ${response.status}.`;
+    location.assign(URL.createObjectURL(await response.blob()));
+    return "";
+  } catch {
+    return "the gateway did not respond.";
+  }
+}
+
+/** @param {string | undefined} trouble */
+function needsToken(trouble) {
+  return trouble === NO_TOKEN || trouble === WRONG_TOKEN;
 }
 
 /**
@@ -126,7 +156,7 @@ async function openWithToken(event) {
  */
 function connectionHealth(time, trouble) {
   if (!trouble) return { level: "good", headline: "Connecting to the gateway…", explanation: "" };
-  if (trouble === NO_TOKEN)
+  if (needsToken(trouble))
     return { level: "warning", headline: "The dashboard needs a token", explanation: trouble };
   const since = time ? ` The data shown is from ${clock(time)} UTC.` : "";
   return { level: "bad", headline: "The gateway is not responding", explanation: trouble + since };

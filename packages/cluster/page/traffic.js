@@ -23,6 +23,7 @@ export class TrafficCharts {
       { label: "p99", color: "--third", write: milliseconds },
     ],
     "log",
+    durationTick,
   );
   #parts = new TimeChart(
     "Where the time goes",
@@ -32,6 +33,7 @@ export class TrafficCharts {
       { label: "transmission", color: "--second", write: milliseconds },
     ],
     "log",
+    durationTick,
   );
 
   /** @param {boolean} hasServices Without services, there are no phases to show. */
@@ -72,4 +74,9 @@ export class TrafficCharts {
       marks,
     );
   }
+}
+
+/** Formats a power of ten: 0.1 ms, 10 ms, 1 s. @param {number} ms */
+function durationTick(ms) {
+  return ms >= 1_000 ? `${ms / 1_000} s` : `${Number(ms.toPrecision(3))} ms`;
 }

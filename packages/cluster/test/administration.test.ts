@@ -19,6 +19,7 @@ import type { ClusterStatus } from "../src/nodes/cluster-status.ts";
 import type { ConnectedNodes } from "../src/nodes/connected-nodes.ts";
 import type { ServiceStatus } from "../src/gateway/service-balancer.ts";
 import { type ConfigRules, freeSettings } from "../src/nodes/shared-config.ts";
+import { SupervisedProcess } from "../src/supervisor/supervised-process.ts";
 
 const { token, known: localToken } = generateToken("up", "admin");
 const SHARD = { name: "shard-1", leader: "n1", term: 3, commitIndex: 9 };
@@ -79,8 +80,8 @@ describe("Administration", () => {
     await store[Symbol.asyncDispose]();
   });
 
-  const administer = (more: Partial<AdministrationOptions> = {}) =>
-    new Administration(gateway, { nodes, localToken, ...more });
+  const administer = (more: Partial<AdministrationOptions> = {}, clock?: VirtualClock) =>
+    new Administration(gateway, { nodes, localToken, ...more }, clock);
   const inject = (request: string | InjectOptions) => {
     const options = typeof request === "string" ? { url: request } : request;
     const headers = { ...options.headers, authorization: `Bearer ${token}` };
@@ -88,6 +89,21 @@ describe("Administration", () => {
   };
   const post = async (url: string, payload?: object) =>
     (await inject({ method: "POST", url, ...(payload && { payload }) })).json();
+
+  it("reports a node that a drill has cut off as such, and not by its connection's error", async () => {
+    const own = { id: "n3", pid: 7, isUp: true, send: () => {}, onEvent: () => () => {} };
+    const process = Object.setPrototypeOf(own, SupervisedProcess.prototype);
+    const down = { id: "n3", state: "down", pid: 7, restarts: 0, reason: "no handshake" } as const;
+    status = { ...LED, nodes: [down] };
+    const processes = { ...nodes.processes, processes: [process] };
+    administer({ nodes: { ...nodes, processes }, isDemo: true }, new VirtualClock());
+    const reason = async () => (await inject("/status")).json().nodes[0].reason;
+    expect(await reason()).toBe("no handshake");
+    await inject({ method: "POST", url: "/processes/n3/cut-off" });
+    expect(await reason()).toBe("it is cut off");
+    await inject({ method: "POST", url: "/processes/n3/reconnect" });
+    expect(await reason()).toBe("it is rejoining");
+  });
 
   it("with a prefix has no route, and no file of the dashboard, outside it", async () => {
     const urls: string[] = [];

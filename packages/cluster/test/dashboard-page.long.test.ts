@@ -2,7 +2,7 @@ import { CHROMIUM, launch } from "@quorate/test-kit/browser";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { dashboardFiles } from "../src/dashboard.ts";
-import type { PageState } from "../src/gateway/administration/page-state.ts";
+import type { PageState, ProcessView } from "../src/gateway/administration/page-state.ts";
 import { createProblemServer } from "../src/gateway/http/problem-server.ts";
 import { sendProblem } from "../src/gateway/http/answers.ts";
 
@@ -115,6 +115,47 @@ describe.skipIf(!CHROMIUM)("the dashboard (requires Chromium on the PATH)", () =
     expect(await page.evaluate(OVERFLOWING_BUTTONS)).toEqual([]);
   });
 
+  it.each([3, 4, 5])("shows every column beside the buttons, with %i shards", async (length) => {
+    const shards = Array.from({ length }, (_, at) => ({ name: `shard-${at + 1}`, term: 12 }));
+    const faults = ["paused", "cut off"] as const;
+    const nodes = [1, 2, 3, 4, 5].map((at) => ({ ...STATE.nodes[0]!, id: `n${at}` }));
+    await show({ shards, nodes: nodes.with(0, { ...nodes[0]!, faults }) });
+    const panel = page.getByRole("region", { name: "Nodes" });
+    for (const width of [1_241, 1_360, 1_440]) {
+      await page.setViewportSize({ width, height: 800 });
+      expect(await panel.evaluate((each) => each.scrollWidth - each.clientWidth)).toBe(0);
+    }
+  });
+
+  it.each(["n1", "s3"])("shows Resume where Pause was for %s, despite events", async (id) => {
+    await show({});
+    const before = (await page.getByRole("button", { name: `Pause ${id}` }).boundingBox())!;
+    const pause = <P extends ProcessView>(each: P): P =>
+      each.id === id ? { ...each, faults: ["paused"] } : each;
+    const text = "none of the 1,234 orders acknowledged around the failure is missing, it says";
+    await show({
+      nodes: STATE.nodes.map(pause),
+      services: STATE.services.map(pause),
+      story: Array.from({ length: 8 }, (_, at) => ({ id: at, time: TIME, level: "info", text })),
+      alerts: [{ text: `${id} is down: it is paused`, since: TIME }],
+    });
+    const after = (await page.getByRole("button", { name: `Resume ${id}` }).boundingBox())!;
+    expect(after.y).toBe(before.y);
+    expect(after.x + after.width).toBeCloseTo(before.x + before.width, 0);
+  });
+
+  it("says that a token is wrong", async () => {
+    const other = await browser.newPage();
+    await other.route(/\/dashboard\?/, (route) => route.fulfill({ status: 401, json: {} }));
+    await other.goto(page.url());
+    await other.getByText("The dashboard needs a token").waitFor();
+    expect(await other.getByRole("status").innerText()).not.toContain("rejected");
+    await other.getByLabel("Token").fill("wrong");
+    await other.keyboard.press("Enter");
+    await other.getByText("The gateway rejected this token.").waitFor();
+    await other.close();
+  });
+
   it("offers to undo each fault of a process", async () => {
     await show({ others: [{ id: "d1", state: "up", faults: ["paused", "cut off"] }] });
     const buttons = page.getByRole("region", { name: "Other processes" }).getByRole("button");
@@ -140,7 +181,9 @@ describe.skipIf(!CHROMIUM)("the dashboard (requires Chromium on the PATH)", () =
   it("shows the error of a drill in the row of its process", async () => {
     const row = page.getByRole("row", { name: /^s1/ });
     await row.getByRole("button", { name: "Pause s1" }).click();
-    expect(await row.getByRole("alert").innerText()).toMatch(/^Pause s1\. .*s1 is not running/);
+    expect(await row.getByRole("alert").innerText()).toBe(
+      "Pause s1. Nothing was changed: s1 is not running",
+    );
   });
 
   it("keeps the focus on the main button while that is disabled", async () => {
@@ -159,5 +202,14 @@ describe.skipIf(!CHROMIUM)("the dashboard (requires Chromium on the PATH)", () =
     await page.getByText("The gateway is not responding").waitFor();
     const opacities = `[...document.querySelectorAll("main > *")].map((each) => getComputedStyle(each).opacity)`;
     expect(new Set(await page.evaluate<string[]>(opacities))).toEqual(new Set(["1"]));
+  });
+
+  it("says why the metrics cannot be opened", async () => {
+    await show({});
+    await page.route("**/metrics", (route) => route.abort());
+    await page.getByRole("link", { name: "Metrics" }).click();
+    expect(await page.locator("footer").getByRole("alert").innerText()).toBe(
+      "The metrics cannot be read: the gateway did not respond.",
+    );
   });
 });

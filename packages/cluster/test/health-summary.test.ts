@@ -54,20 +54,20 @@ describe("the health summary", () => {
   it("follows a leader's failure through election, takeover and recovery", () => {
     const killed = outage({});
     expect(summary(statusWith(["n1"], [undefined, "n3"]), { outages: [killed] })).toMatch(
-      /^warning: shard-1 is electing a new leader\. The previous leader n1 was killed\./,
+      /^warning: shard-1 is electing a new leader\. The previous leader of shard-1, n1, was killed\./,
     );
     const taken = outage({ led: [{ group: "shard-1", by: BY_N3 }] });
     expect(summary(statusWith(["n1"]), { outages: [taken] })).toMatch(
       /^warning: n3 took over from n1 after 0\.9 s\. 2 of 3 nodes are a majority, so orders continue, but another failure would stop them\. n1 is being restarted/,
     );
     expect(summary(statusWith([]), { outages: [{ ...taken, backAfterMs: 2_100 }] })).toMatch(
-      /^good: All is well again\. n3 took over from n1 after 0\.9 s, and it was back after 2\.1 s\./,
+      /^good: All is well again\. n3 took over from n1 after 0\.9 s, and n1 was back after 2\.1 s\./,
     );
   });
 
   it("reports a failure before the status shows it", () => {
     expect(summary(statusWith([], ["n1", "n3"]), { outages: [outage({})] })).toMatch(
-      /^warning: shard-1 is electing a new leader\. The previous leader n1 was killed/,
+      /^warning: shard-1 is electing a new leader\. The previous leader of shard-1, n1, was killed/,
     );
   });
 
@@ -81,6 +81,10 @@ describe("the health summary", () => {
     expect(summary(statusWith(["n1", "n2", "s1"], [undefined, undefined]))).toMatch(
       /^bad: n1 and n2 are down: no orders are accepted\. Only 1 of 3 nodes is up/,
     );
+  });
+
+  it("says that no node is up, without a count", () => {
+    expect(summary(statusWith(["n1", "n2", "n3"], [undefined]))).toContain(". No node is up. ");
   });
 
   it("reports services, the application's notice, background processes and alerts", () => {

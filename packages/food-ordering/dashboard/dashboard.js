@@ -1,10 +1,14 @@
-import { html, showCluster, whole } from "@quorate/cluster/page";
+import { html, panel, showCluster, whole } from "@quorate/cluster/page";
 import { ordersPanel } from "./orders.js";
 
 /** @typedef {import("../src/live/report.ts").LiveStatus} Live */
 /** @typedef {{ hits: number, misses: number }} CacheStatistics */
-/** @typedef {{ live?: Live, merchantCache?: CacheStatistics }} OrderState */
+/** @typedef {{ live?: Live, isLiveOff?: boolean, merchantCache?: CacheStatistics }} OrderState */
 /** @typedef {import("@quorate/cluster/administration").PageState & OrderState} State */
+
+const LIVE_OFF = html`<p class="empty">
+  Live counts are off: the cluster runs without a streamer, as with --no-live.
+</p>`;
 
 showCluster({
   name: "Orders, on Quorate",
@@ -13,7 +17,8 @@ showCluster({
     "orders placed": live ? whole(live.orders) : "–",
     "menu cache hits": hitRate(merchantCache),
   }),
-  panels: (/** @type {State} */ { live, time }) => ordersPanel(live, time),
+  panels: (/** @type {State} */ { live, isLiveOff, time }) =>
+    isLiveOff ? panel("Orders", LIVE_OFF, { className: "wide" }) : ordersPanel(live, time),
   settings: { "features.acceptOrders": "Take new orders" },
 });
 

@@ -30,7 +30,8 @@ function money(cents) {
  */
 export function ordersPanel(live, time) {
   if (!live) {
-    return panel("Orders", html`<p class="empty">The counts cannot be read at the moment.</p>`);
+    const text = html`<p class="empty">The counts cannot be read at the moment.</p>`;
+    return panel("Orders", text, { className: "wide" });
   }
   const { level, headline, explanation } = describeCounting(live, time);
   const trouble =

@@ -186,6 +186,15 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
       await page.getByRole("alert").waitFor({ state: "detached" });
     });
 
+    it("says that live counts are off", async () => {
+      page = await browser.newPage();
+      const json = { ...STATE, live: undefined, isLiveOff: true };
+      await page.route(/\/dashboard\?/, (route) => route.fulfill({ json }));
+      await page.goto(url);
+      const panel = page.getByRole("region", { name: "Orders" });
+      expect(await panel.innerText()).toContain("Live counts are off");
+    });
+
     it("shows since when the gateway has been unreachable", async () => {
       page = await browser.newPage();
       await page.goto(url);

@@ -132,6 +132,7 @@ export class OrderGateway {
         module: "dashboard.js",
         state: async () => ({
           live: await this.live(DASHBOARD_MINUTES),
+          isLiveOff: !this.#dependencies.streamer,
           merchantCache: { ...this.#merchantCache },
         }),
       },

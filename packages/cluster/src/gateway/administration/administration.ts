@@ -25,7 +25,7 @@ import { excludeFromTraces, isApplicationRequest } from "../http/request-tracing
 import { backupRoutes } from "./backup-routes.ts";
 import { guard } from "./guard.ts";
 import { sampleOf } from "./health-sample.ts";
-import type { HealthSummary } from "./health-summary.ts";
+import { type HealthSummary, isRejoining } from "./health-summary.ts";
 import { drillRoutes, PAGE_RULES, type PageOptions, pageRoutes } from "./page-routes.ts";
 import { PageStates } from "./page-state.ts";
 import type { AdministeredStatus } from "./status.ts";
@@ -172,7 +172,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     this.#clock = clock;
     const { status = () => this.#defaultStatus() as Promise<S>, isRestarting } = options;
     this.#status = async () => {
-      const current = await status();
+      const current = this.#withDrills(await status());
       // An application's own status may have no services.
       if (!isRestarting || !current.services) return current;
       return { ...current, services: current.services.map((each) => this.#withRestart(each)) };
@@ -288,6 +288,20 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
         isUp ? { ...known, state: "up" } : { ...known, state: "down", reason },
       );
     });
+  }
+
+  /** A node that a drill has silenced is down for that reason, whatever its connection reports. */
+  #withDrills(status: S): S {
+    const drills = this.#drills;
+    if (!drills) return status;
+    const recent = { outages: this.#outages.outages, nowMs: this.#clock.now() };
+    const nodes = status.nodes.map((node) => {
+      if (node.state === "up") return node;
+      const faults = drills.faultsOf(node.id);
+      if (faults.length > 0) return { ...node, reason: `it is ${faults.join(" and ")}` };
+      return isRejoining(node.id, recent) ? { ...node, reason: "it is rejoining" } : node;
+    });
+    return { ...status, nodes };
   }
 
   #withRestart<const T extends Instance>(status: T): T {

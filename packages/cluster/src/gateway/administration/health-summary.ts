@@ -81,7 +81,11 @@ function awayOf({ outages }: HealthContext): readonly Outage[] {
   return outages.filter(({ backAfterMs }) => backAfterMs === undefined);
 }
 
-function isRejoining(id: string, { outages, nowMs }: HealthContext): boolean {
+/** Whether the last outage of a process has just ended. */
+export function isRejoining(
+  id: string,
+  { outages, nowMs }: Pick<HealthContext, "outages" | "nowMs">,
+): boolean {
   const { sinceMs = 0, backAfterMs } = outages.findLast((each) => each.id === id) ?? {};
   return backAfterMs !== undefined && nowMs - sinceMs - backAfterMs < REJOIN_MS;
 }
@@ -125,31 +129,53 @@ function describe(problem: Problem, seen: Observed, votes: Votes, context: Healt
   if (kind === "no-leader") return describeNoLeader(subjects, context);
   if (kind === "no-instance") return describeNoInstance(subjects, seen);
   if (kind === "nodes-down") return describeNodesDown(subjects, seen, votes, context);
-  const back = seen.nodes.map(({ id }) => id).filter((id) => isRejoining(id, context));
-  if (back.length > 0 && (kind === "slow" || kind === "reported")) {
-    return [`${subjectOf(back)} rejoining`, "Reconnecting and catching up takes a few seconds."];
-  }
+  if (kind === "slow" || kind === "reported") return describeLagging(problem, seen, context);
   if (kind !== "out-of-service") return describeProblem(problem, seen);
   return describeInstancesDown(subjects, seen) ?? describeBackgroundDown(subjects, context);
+}
+
+/** A rejoining node explains only its own problems, and the lines of other nodes that name it. */
+function describeLagging(problem: Problem, seen: Observed, context: HealthContext): Wording {
+  const back = seen.nodes.map(({ id }) => id).filter((id) => isRejoining(id, context));
+  const namedIn = (line: string): string[] =>
+    line.split(/[^\w-]+/).filter((id) => back.includes(id));
+  const subjects = problem.subjects.filter((id) => !back.includes(id));
+  const details = problem.details?.filter((line) => namedIn(line).length === 0);
+  if (subjects.length > 0 && details?.length !== 0) {
+    return describeProblem({ ...problem, subjects, ...(details && { details }) }, seen);
+  }
+  const rejoining = subjects.length === 0 ? problem.subjects : problem.details!.flatMap(namedIn);
+  return [
+    `${subjectOf([...new Set(rejoining)])} rejoining`,
+    "Reconnecting and catching up takes a few seconds.",
+  ];
 }
 
 function describeNoMajority({ voters, missing }: Votes, { writes }: HealthContext): Wording {
   const majority = majorityOf(voters);
   const up = voters.length - missing.length;
+  const count =
+    up === 0
+      ? "No node is up."
+      : `Only ${up} of ${voters.length} nodes ${up === 1 ? "is" : "are"} up, which is not a majority.`;
   return [
     `${subjectOf(missing)} down: no ${writes} are accepted`,
-    `Only ${up} of ${voters.length} nodes ${up === 1 ? "is" : "are"} up, which is not a majority. ` +
+    `${count} ` +
       `Acknowledged ${writes} are safe, but new ones cannot be committed. ` +
       `The cluster resumes when ${majority} ${majority === 1 ? "node is" : "nodes are"} up.`,
   ];
 }
 
-function describeNoLeader(names: readonly string[], { outages, writes }: HealthContext): Wording {
-  const cause = outages.findLast(({ led }) => led.some(({ group }) => names.includes(group)));
-  const why = cause ? `The previous leader ${cause.id} ${cause.cause}. ` : "";
+/** A cause is known only for a group whose last leader is still away. */
+function describeNoLeader(names: readonly string[], context: HealthContext): Wording {
+  const causes = awayOf(context).flatMap(({ id, cause, led }) => {
+    const groups = led.filter(({ group, by }) => !by && names.includes(group));
+    if (groups.length === 0) return [];
+    return `The previous leader of ${listed(groups.map(({ group }) => group))}, ${id}, ${cause}. `;
+  });
   return [
     `${subjectOf(names)} electing ${names.length > 1 ? "new leaders" : "a new leader"}`,
-    `${why}An election takes about half a second. Pending ${writes} wait for it and are applied once.`,
+    `${causes.join("")}An election takes about half a second. Pending ${context.writes} wait for it and are applied once.`,
   ];
 }
 
@@ -159,11 +185,17 @@ function describeNodesDown(
   votes: Votes,
   context: HealthContext,
 ): Wording {
-  const outage = awayOf(context).findLast(({ id }) => down.includes(id));
+  const outages = awayOf(context).filter(({ id }) => down.includes(id));
+  const last = outages.at(-1);
+  const explained = change ? [] : outages.filter((outage) => describeRecovery(outage));
+  const others = down.filter((id) => explained.every((outage) => outage.id !== id));
   return [
-    (outage && describeSuccession(outage)) ?? `${subjectOf(down)} down${continuing(context, ": ")}`,
-    `${describeMajority(votes, context)} ` +
-      ((!change && describeRecovery(outage, down)) || remedyForNodes(down, nodes, change)),
+    (last && describeSuccession(last)) ?? `${subjectOf(down)} down${continuing(context, ": ")}`,
+    [
+      describeMajority(votes, context),
+      ...explained.map(describeRecovery),
+      ...(others.length > 0 ? [remedyForNodes(others, nodes, change)] : []),
+    ].join(" "),
   ];
 }
 
@@ -178,28 +210,26 @@ function describeMajority(votes: Votes, context: HealthContext): string {
   );
 }
 
-/** Returns text such as "n3 took over from n1 after 0.9 s", if a successor has been elected. */
+/** Returns text such as "n3 took over from n1 after 0.9 s", if another node has been elected. */
 function describeSuccession({ id, led }: Outage): string | undefined {
-  const successions = led.flatMap(({ by }) => by ?? []);
+  const successions = led.flatMap(({ by }) => (by && by.leader !== id ? by : []));
   if (successions.length === 0) return undefined;
   const leaders = listed([...new Set(successions.map(({ leader }) => leader))]);
   const lastMs = Math.max(...successions.map(({ afterMs }) => afterMs));
   return `${leaders} took over from ${id} after ${seconds(lastMs)}`;
 }
 
-function describeRecovery(outage: Outage | undefined, down: readonly string[]): string | undefined {
-  if (outage?.cause === "is paused") {
-    return `${outage.id} is paused. When it resumes, it will follow the new leaders.`;
+function describeRecovery({ id, cause }: Outage): string | undefined {
+  if (cause === "is paused") return `${id} is paused. When it resumes, it will catch up.`;
+  if (cause === "is paused and cut off") {
+    return `${id} is paused and cut off. It returns when it is resumed and reconnected.`;
   }
-  if (outage?.cause === "is paused and cut off") {
-    return `${outage.id} is paused and cut off. It returns when it is resumed and reconnected.`;
-  }
-  if (outage?.cause === "is cut off") {
-    return `${outage.id} is running but cannot reach the other nodes, so it cannot commit anything.`;
+  if (cause === "is cut off") {
+    return `${id} is cut off: it runs, but cannot reach the other nodes or commit anything.`;
   }
   // Only a local supervisor sees an exit. Nothing may be restarting a node that is merely silent.
-  return outage && /^(was killed|exited)/.test(outage.cause)
-    ? `${subjectOf(down)} being restarted and will catch up.`
+  return /^(was killed|exited)/.test(cause)
+    ? `${id} is being restarted and will catch up.`
     : undefined;
 }
 
@@ -256,7 +286,7 @@ function summarizeHealthy(
   const spare = spareVotes(votes);
   const last = outages.at(-1);
   const succession = last && describeSuccession(last);
-  const back = `, and it was back after ${seconds(last?.backAfterMs ?? 0)}. `;
+  const back = `, and ${last?.id} was back after ${seconds(last?.backAfterMs ?? 0)}. `;
   const well = last ? "All is well again" : "All is well";
   return {
     level: "good",

@@ -66,9 +66,11 @@ export class Outages {
     const outage = this.#ongoing.get(id);
     if (!outage) return undefined;
     if (isSame) for (const { group, by } of outage.led) if (!by) this.#leaders.set(group, id);
+    // A later election in a group that it still leads has another cause.
+    const led = isSame ? outage.led.filter(({ by }) => by) : outage.led;
     const backAfterMs = nowMs - outage.sinceMs;
     this.#ongoing.delete(id);
-    this.#past = [...this.#past, { ...outage, backAfterMs }].slice(-MAX_PAST);
+    this.#past = [...this.#past, { ...outage, led, backAfterMs }].slice(-MAX_PAST);
     return `${id} is back after ${seconds(backAfterMs)}`;
   }
 
