@@ -1,5 +1,5 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
-import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
+import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startCluster } from "@quorate/reference-cluster";
@@ -83,16 +83,18 @@ it("the recipe's admin routes need the token, which its commands find", LONG, as
   ]);
 
   const locks = async (cwd, ...flags) => {
-    const args = [join(project, "app.mjs"), "locks", "--port", new URL(cluster.url).port, ...flags];
+    const args = [join(project, "app.mjs"), "locks", ...flags];
     return run(process.execPath, args, { cwd, timeoutMs: LONG.timeout });
   };
   const elsewhere = temporaryDirectory();
   expect((await locks(project)).exitCode).toBe(0);
-  expect((await locks(elsewhere)).report).toMatch(/admin-token cannot be read .* with --data/);
+  const { report } = await locks(elsewhere, "--port", new URL(cluster.url).port);
+  expect(report).toMatch(/admin-token cannot be read .* with --data/);
   expect((await locks(elsewhere, "--data", directory)).exitCode).toBe(0);
 
   // A restart retains the token, and makes a copied file private again.
   await cluster.stop();
+  expect(readdirSync(directory)).not.toContain("gateway.json");
   const file = join(directory, "admin-token");
   chmodSync(file, 0o644);
   await using restarted = await hotels.start(options);

@@ -9,6 +9,8 @@ import { json } from "node:stream/consumers";
 import { stripVTControlCharacters } from "node:util";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { addClusterCommands, runProgram } from "../src/gateway/commands/index.ts";
+import { writeLoginPage } from "../src/gateway/admin-token.ts";
+import { recordPort, removePort } from "../src/gateway/local-port.ts";
 import { freePorts } from "../src/supervisor/free-ports.ts";
 import type { FileFormat } from "../src/nodes/machines/cluster-file.ts";
 
@@ -167,6 +169,44 @@ describe("the cluster commands", () => {
     respond = () => ({ hello: "world" });
     await run("backup", "create", join(tmpdir(), "unused"), "--follow", "--port", String(port()));
     expect(errors).toContain(`no cluster gateway at http://127.0.0.1:${port()}/backup`);
+  });
+
+  describe("without --port", () => {
+    let data: string;
+    let requests: number;
+
+    beforeEach(async () => {
+      data = await mkdtemp(join(tmpdir(), "quorate-commands-"));
+      requests = 0;
+      respond = () => (requests++, { locks: [] });
+      await writeLoginPage(data, `http://127.0.0.1:${port()}/_cluster/`, "token");
+    });
+
+    afterEach(() => rm(data, { recursive: true }));
+
+    it("call the port that up has recorded in the data directory", async () => {
+      await writeLoginPage(data, "http://127.0.0.1/", "token");
+      await recordPort(data, port());
+      await run("locks", "--data", data);
+      expect([printed, errors]).toEqual(["no lock is held\n", ""]);
+    });
+
+    it("call the port in the login page, which is all that release 0.3.0 writes", async () => {
+      await run("locks", "--data", data);
+      expect([printed, errors]).toEqual(["no lock is held\n", ""]);
+    });
+
+    it.each(["has stopped", "was killed", "never ran"])("call no port if up %s", async (end) => {
+      await recordPort(data, port());
+      if (end === "has stopped") await removePort(data);
+      // No system has a process with this ID.
+      const killed = JSON.stringify({ port: port(), pid: 2 ** 31 - 1 });
+      if (end === "was killed") await writeFile(join(data, "gateway.json"), killed);
+      const directory = end === "never ran" ? join(data, "missing") : data;
+      await run("locks", "--data", directory);
+      expect(errors).toContain(`no cluster is running in ${directory}; start the cluster`);
+      expect([requests, process.exitCode]).toEqual([0, 2]);
+    });
   });
 
   it("try the next gateway of a cluster file if one is unreachable or broken, and send QUORATE_TOKEN", async () => {

@@ -15,6 +15,14 @@ import type { AnyDeclaration, StartOptions, WithQueue } from "./declaration.ts";
 import type { Development } from "./development-child.ts";
 import type { LocalCluster } from "./local-cluster.ts";
 import { runBeforeExit, setBeforeExit } from "../supervisor/before-exit.ts";
+import type { StoredLogs } from "./stored-logs.ts";
+
+/** The arguments that a node's process gets from `start`. */
+interface NodeArguments extends NodeStart {
+  readonly application: string;
+  readonly settings: object;
+  readonly logs?: StoredLogs;
+}
 
 /**
  * Declares a cluster. The cluster's child processes run the same module: in those, this call runs
@@ -129,12 +137,13 @@ export class ClusterApp<
       }
       return runPart(this.#part(name), start);
     }
-    type Arguments = NodeStart & { readonly application: string; readonly settings: Settings };
-    const { application: _, settings, ...start } = JSON.parse(json) as Arguments;
+    const { application: _, settings, logs, ...start } = JSON.parse(json) as NodeArguments;
     const { startNodeWatchdog } = await import("../supervisor/watchdog.ts");
     const { superviseNode } = await import("../nodes/start-node.ts");
     const { configure, createTransport } = await this.#plan.loadNode();
-    return superviseNode({ createTransport, ...configure(start, settings) }, () =>
+    const { withStoredLogs } = await import("./stored-logs.ts");
+    const options = await withStoredLogs(configure(start, settings), logs);
+    return superviseNode({ createTransport, ...options }, () =>
       startNodeWatchdog(start.nodeId, this.#plan.declaration.maxNodeBlockedMs, (message) =>
         process.stderr.write(`${message}\n`),
       ),

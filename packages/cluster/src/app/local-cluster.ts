@@ -8,6 +8,7 @@ import { ClusterError } from "../cluster-error.ts";
 import { openAdminToken, writeLoginPage } from "../gateway/admin-token.ts";
 import { RATE_LIMIT_RULES } from "../gateway/administration/rate-limit.ts";
 import { drainConnections } from "../gateway/http/connections.ts";
+import { recordPort, removePort } from "../gateway/local-port.ts";
 import type { Restore } from "../nodes/backup/restore.ts";
 import {
   type ClusterDirectory,
@@ -37,6 +38,8 @@ import type { StartOptions } from "./declaration.ts";
 import type { Development } from "./development-child.ts";
 import type { AppGateway } from "./gateway-context.ts";
 import { openQueue } from "../nodes/open-queue.ts";
+import { addedParts } from "../nodes/part-list.ts";
+import { readStoredLogs, recordLogs } from "./stored-logs.ts";
 import { withoutParts } from "./stored-parts.ts";
 
 /** A cluster that runs on this machine. */
@@ -68,6 +71,8 @@ interface RestoreFlag {
 }
 
 const DEFAULT_PORT = 8_080;
+/** A URL omits this port. */
+const HTTP_PORT = 80;
 const DEFAULT_INSPECT_PORT = 9_229;
 const DEFAULT_NODES = 3;
 const SLOW_START_MS = 60_000;
@@ -236,14 +241,17 @@ async function startProcesses(
   const unrecorded = plan.unrecordedParts(directory, warn);
   const settings = { ...directory.settings, ...unrecorded };
   const application = plan.declaration.name;
+  const parts = plan.clusterStores(settings);
+  const added = Object.keys(directory.addedStores ?? {});
+  const logs = await readStoredLogs(directory, [...parts.shards, ...addedParts(added).shards]);
   const options: ClusterNodesOptions = {
-    ...plan.clusterStores(settings),
+    ...parts,
     nodeId: "gateway",
     program: plan.program,
     keys,
-    args: (start) => ["node", JSON.stringify({ ...start, application, settings })],
+    args: (start) => ["node", JSON.stringify({ ...start, application, settings, logs })],
   };
-  const exchange = plan.exchangedStores(settings, Object.keys(directory.addedStores ?? {}));
+  const exchange = plan.exchangedStores(settings, added);
   const checked = exchange
     ? await requireNoRename(directory, options, exchange, signal)
     : directory;
@@ -281,6 +289,7 @@ async function startProcesses(
   });
   // These run in reverse order: the gateway drains, then the instances stop, then the nodes.
   cleanup.add(() => Promise.all(all.map((each) => each.stop())));
+  cleanup.add(() => removePort(dataDirectory));
   cleanup.add(() => gateway.stop());
   // Before all of that, the background processes with a `stopTimeoutMs` or with job workers stop,
   // because their remaining work may call a service. One that `listens` stays up, since a service
@@ -302,6 +311,7 @@ async function startProcesses(
   if (areNodesFirst) await waitForStart(nodes.start(), nodes.processes.processes, signal);
   if (backup) await restoreInto(nodes, backup);
   const url = await listenLocally(gateway.server, port);
+  await recordPort(dataDirectory, Number(new URL(url).port || HTTP_PORT));
   await writeLoginPage(dataDirectory, `${url}${plan.format.adminPath ?? ""}/`, adminToken);
   const started = Promise.all([
     areNodesFirst ? undefined : nodes.start(),
@@ -318,6 +328,7 @@ async function startProcesses(
   for (const line of await describeOtherQuotas(nodes.stores, plan.declaration.quotaBytes))
     warn(line);
   await gateway.start();
+  await recordLogs(nodes.processes.directory, nodes.stores.keys());
   // The unrecorded parts are stored only now, because only a successful start shows that the
   // cluster has them.
   if (Object.keys(unrecorded).length > 0)

@@ -7,7 +7,7 @@ import { replaceFile } from "@quorate/runtime/internal";
 import { generateToken } from "../nodes/machines/access.ts";
 
 const TOKEN_FILE = "admin-token";
-const LOGIN_FILE = "dashboard.html";
+export const LOGIN_FILE = "dashboard.html";
 const OWNER_ONLY = { mode: 0o600 };
 
 /** Rejects with the file system's error if the file is missing or belongs to another user. */

@@ -4,19 +4,21 @@ import { type Command, InvalidArgumentError } from "commander";
 import { type IncomingMessage, request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";
 import { isIPv6 } from "node:net";
+import { resolve as resolvePath } from "node:path";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { ClusterError } from "../../cluster-error.ts";
 import type { FileFormat } from "../../nodes/machines/cluster-file.ts";
 import { readAdminToken } from "../admin-token.ts";
 import type { Problem } from "../http/answers.ts";
+import { findPort } from "../local-port.ts";
 import { printableStrings } from "./terminal.ts";
 
 /** The parsed options of a `gatewayCommand`. */
 export interface GatewayOptions {
-  /** Port of a gateway on this machine. Ignored if `config` is set. */
-  readonly port: number;
-  /** Data directory of `up`, which has its admin token. Ignored if `config` is set. */
+  /** Port of a gateway on this machine, by default that of `data`. Ignored if `config` is set. */
+  readonly port?: number;
+  /** Data directory of `up`, which has its port and admin token. Ignored if `config` is set. */
   readonly data: string;
   /**
    * Path of a cluster file that lists the gateways. The token is then read from `QUORATE_TOKEN`,
@@ -48,7 +50,6 @@ export interface GatewayCall {
 const TOKEN_VARIABLE = "QUORATE_TOKEN";
 const TIMEOUT_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 5_000;
-const DEFAULT_PORT = 8_080;
 const MAX_PORT = 65_535;
 /** Statuses of a gateway that is rate limiting, unavailable or has timed out. */
 const NOT_READY_STATUSES: ReadonlySet<number> = new Set([429, 503, 504]);
@@ -59,8 +60,16 @@ export function gatewayCommand(parent: Command, name: string): Command {
   while (program.parent) program = program.parent;
   return parent
     .command(name)
-    .option("--port <number>", "port of the gateway on this machine", parsePort, DEFAULT_PORT)
-    .option("--data <directory>", "data directory of up, for its token", `.${program.name()}`)
+    .option(
+      "--port <number>",
+      "the gateway's port on this machine (default: that of up)",
+      parsePort,
+    )
+    .option(
+      "--data <directory>",
+      "data directory of up, for its port and token",
+      `.${program.name()}`,
+    )
     .option("--config <file>", "cluster file, for a cluster on several machines");
 }
 
@@ -175,7 +184,7 @@ async function gatewaysOf(
   { port, data, config }: GatewayOptions,
   format: FileFormat<string>,
 ): Promise<Gateways> {
-  if (config === undefined) return localGateway(port, data);
+  if (config === undefined) return localGateway(port ?? (await portOfUp(data)), data);
   const { readClusterFile } = await import("../../nodes/machines/cluster-file.ts");
   const { places, certificates } = await readClusterFile(config, format);
   const scheme = certificates === undefined ? "http" : "https";
@@ -188,6 +197,18 @@ async function gatewaysOf(
   if (certificates === undefined) return { origins, token, explainDenial };
   const { readAuthority } = await import("../../nodes/machines/certificates.ts");
   return { origins, token, explainDenial, ca: await readAuthority(certificates) };
+}
+
+/** No port is assumed, because the gateway of another project might listen there. */
+async function portOfUp(data: string): Promise<number> {
+  const advice =
+    "start the cluster, or select it with --data, --port or, on several machines, --config";
+  const port = await findPort(data).catch((cause: Error) => {
+    const message = `cannot read the cluster's port in ${data}: ${cause.message}; ${advice}`;
+    throw new ClusterError("not-running", message, { cause });
+  });
+  if (port !== undefined) return port;
+  throw new ClusterError("not-running", `no cluster is running in ${resolvePath(data)}; ${advice}`);
 }
 
 /** A missing token is no error yet, because "no cluster is running" is the more useful message. */
