@@ -8,6 +8,7 @@ import { expect, onTestFinished } from "vitest";
 import { withScopedNames } from "../src/code-blocks.ts";
 
 export const RECIPE: string = join(ROOT, "packages/reference-cluster/recipe");
+export const MINIMAL: string = join(ROOT, "packages/reference-cluster/minimal");
 
 /** Compiles a recipe to `.mjs` files that import the build. They are removed when the test ends. */
 export function compileRecipe({ from = RECIPE, edit = (source, _name) => source } = {}) {

@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { withPrefix } from "@quorate/kv";
 import { startLocalKv } from "@quorate/kv/local";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { compileRecipe, RECIPE } from "./recipe-project.ts";
+import { run } from "../src/command.ts";
+import { compileRecipe, MINIMAL, RECIPE } from "./recipe-project.ts";
 
 const WAIT = { timeout: 60_000, interval: 200 };
 const DAY_MS = 86_400_000;
@@ -126,7 +127,41 @@ describe("the recipe's outbox", () => {
   });
 });
 
+it("the project of init --minimal passes its test", async () => {
+  const { project: cwd } = compileRecipe({ from: MINIMAL });
+  const { exitCode, report } = await run(process.execPath, ["app.test.mjs"], {
+    cwd,
+    timeoutMs: 180_000,
+  });
+  expect(exitCode, report).toBe(0);
+  expect(report).toContain("a new user is stored, and gets a welcome");
+});
+
 describe("a changed recipe", () => {
+  it("without its teaching files starts on its data, and replicates it to a new node", async () => {
+    const original = compileRecipe();
+    const options = { directory: join(original.project, "data"), port: 0, nodes: 1 };
+    {
+      const { hotels } = await original.load("cluster");
+      const instances = { bookings: 0, mailer: 0, analytics: 0 };
+      await using cluster = await hotels.start({ ...options, instances });
+      for (const [name, kv] of cluster.nodes.stores) {
+        await expect.poll(async () => (await kv.put("owner", name)).kind, WAIT).toBe("committed");
+      }
+    }
+    const plain = `import { defineCluster } from "quorate/cluster/app";
+      const stores = ["a", "b", "users", "stats"];
+      export const hotels = await defineCluster({ name: "hotels", program: import.meta.url, stores });`;
+    const { hotels } = await compileRecipe({ edit: () => plain }).load("cluster");
+    await using cluster = await hotels.start(options);
+    await cluster.nodes.members.replace("n1");
+    const owners = () =>
+      Promise.all(
+        ["a", "b", "users"].map((name) => cluster.nodes.stores.get(name).getString("owner")),
+      );
+    await expect.poll(owners, WAIT).toEqual(["a", "b", undefined]);
+  });
+
   it.each(['["a", "b", "users"]', '["a"]', '["a", "c"]'])(
     "with the shards %s accepts neither the data directory nor a backup",
     async (shards) => {

@@ -25,20 +25,20 @@ async function succeed(cwd, program, ...args) {
 }
 
 /** Installs tarballs in an app, runs its `quorate init`, and deletes the app. */
-async function initFrom(name, tarballs) {
+async function initFrom(name, tarballs, ...flags) {
   const app = await InstalledApp.create(join(root, name));
   await app.npmInstall(...tarballs);
   const project = join(root, `my hotels (${name})`);
-  const { exitCode, report } = await app.bin("quorate", "init", project);
+  const { exitCode, report } = await app.bin("quorate", "init", ...flags, project);
   expect(exitCode, report).toBe(0);
   rmSync(app.folder, { recursive: true });
   return project;
 }
 
-async function install(project) {
+async function install(project, dotfiles = [".gitignore", ".env"]) {
   const flags = ["--no-audit", "--no-fund", "--prefer-offline", "--loglevel=http"];
   expect(await succeed(project, "npm", "install", ...flags)).not.toMatch(QUORATE_REQUEST);
-  for (const name of [".gitignore", ".env"]) expect(existsSync(join(project, name))).toBe(true);
+  for (const name of dotfiles) expect(existsSync(join(project, name))).toBe(true);
   await succeed(project, "npm", "run", "typecheck");
   expect(brokenLinks(join(project, "README.md"), project)).toEqual([]);
   if (!manifestOf(project).dependencies.quorate) return;
@@ -58,16 +58,22 @@ describe("the project of quorate init", { timeout: TIMEOUT_MS }, () => {
     const terminal = new Terminal(project);
     onTestFinished(() => terminal.stop());
     const [line] = await terminal.run("npm start --silent -- --port 0 &", 1);
-    const { origin, port } = new URL(/http:\S+/.exec(line)[0]);
+    const { origin } = new URL(/http:\S+/.exec(line)[0]);
     await fetch(`${origin}/book/ritz/101/ada`, { method: "PUT" });
     const [, route] = /```ts fragment\n(.*?)```/s.exec(
       readFileSync(join(project, "README.md"), "utf8"),
     );
     await appendFile(join(project, "api.ts"), route);
     await succeed(project, "npm", "run", "typecheck");
-    await succeed(project, "npm", "run", "hotels", "--", "restart", "bookings", "--port", port);
+    await succeed(project, "npm", "run", "hotels", "--", "restart", "bookings");
     const response = await fetch(`${origin}/book/ritz/101`);
     expect(await response.json()).toEqual({ hotel: "ritz", room: "101", guest: "ada", id: "1" });
+  });
+
+  it("with --minimal passes its test", async () => {
+    const project = await initFrom("minimal", [packAllInOne(root)], "--minimal");
+    await install(project, [".gitignore"]);
+    await succeed(project, "npm", "test");
   });
 
   it("from the tarballs of single packages passes its test", async () => {

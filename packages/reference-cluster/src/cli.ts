@@ -24,7 +24,7 @@ const NEXT_STEPS = `
   npm install
   npm start
 
-Its README.md explains the files, and how to add a route.
+Its README.md explains the project, and how to make it yours.
 `;
 
 /** Runs the command in `argv`, which has the form of `process.argv`, and sets `process.exitCode`. */
@@ -51,10 +51,11 @@ function addInit(program: Command): void {
     .command("init")
     .description("Create a project from the recipe: a hotel booking service on eight packages.")
     .argument("<directory>", "a new or empty directory")
-    .action(async (given: string) => {
+    .option("--minimal", "write only a service with one store, one route, one job and one test")
+    .action(async (given: string, { minimal }: { readonly minimal?: true }) => {
       const { initProject } = await import("./init.ts");
       const directory = resolve(given);
-      await initProject(directory);
+      await initProject(directory, minimal ? "minimal" : "recipe");
       process.stdout.write(`Created ${directory}. In that directory, run:\n${NEXT_STEPS}`);
     });
 }

@@ -1,4 +1,4 @@
-/** `quorate init`: creates a project from the recipe. */
+/** `quorate init`: creates a project from a template. */
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -8,23 +8,26 @@ import { moduleUrl } from "@quorate/runtime/package-files/internal";
 import { vendorQuorate } from "./vendor.ts";
 
 const OWN_DIRECTORY = fileURLToPath(new URL("..", moduleUrl(import.meta.url)));
-const RECIPE = join(OWN_DIRECTORY, "recipe");
 const VENDOR = "vendor";
 /** Stored without their dot: npm leaves .gitignore out of a package, and git often ignores .env. */
 const DOTFILES = ["gitignore", "env"];
 
+/** A directory of this package that holds a project. */
+export type Template = "recipe" | "minimal";
+
 /**
- * Copies the recipe and the running copy of Quorate into `directory`, which is created if missing.
+ * Copies a template and the running copy of Quorate into `directory`, which is created if missing.
  *
  * @throws {ClusterError} `invalid-option` unless it is empty but for `.git`, or `bad-input` if
  *   `npm pack` fails. In both cases nothing was written.
  */
-export async function initProject(directory: string): Promise<void> {
+export async function initProject(directory: string, template: Template = "recipe"): Promise<void> {
   await requireEmpty(directory);
   process.stderr.write("Packing Quorate for the project, which takes a while…\n");
   const tarballs = await vendorQuorate(OWN_DIRECTORY, join(directory, VENDOR));
-  for (const name of await readdir(RECIPE)) {
-    let text = await readFile(join(RECIPE, name), "utf8");
+  const source = join(OWN_DIRECTORY, template);
+  for (const name of await readdir(source)) {
+    let text = await readFile(join(source, name), "utf8");
     if (name === "package.json") text = withTarballs(text, tarballs);
     // Packages that were installed one by one have scoped names.
     else if (!tarballs.has("quorate")) text = text.replaceAll('from "quorate/', 'from "@quorate/');
