@@ -408,18 +408,21 @@ function withoutMoving(
   const files = changes.files.filter(
     (file) =>
       isStill(file) &&
-      file.endsWithin.size === 0 &&
       file.copyOf.length === 0 &&
       ![file.name, ...file.logs].some((log) => logs.has(log)) &&
       !file.continues.some((split) => hidden.has(split)),
   );
   // A log's new file waits for the copy of its old one, which shows whether a line was cut.
   const continued = new Set(files.flatMap((file) => file.continues));
-  const moved = changes.loose.filter(
-    (file) => isLog(file) && found.has(file.split) && !continued.has(file.split),
+  const moved = changes.loose.filter(({ split }) => found.has(split) && !continued.has(split));
+  const names = new Set(moved.filter(isLog).map(({ name }) => name));
+  // A shorter copy must not take a position whose own file is being moved.
+  const absent = hidden.union(new Set(moved.map(({ split }) => split)));
+  const ready = files.filter(
+    (file) =>
+      (!names.has(file.name) || file.continues.length > 0) &&
+      absent.isDisjointFrom(file.endsWithin),
   );
-  const names = new Set(moved.map(({ name }) => name));
-  const ready = files.filter((file) => !names.has(file.name) || file.continues.length > 0);
   return { ...changes, files: ready, moving: hidden.union(found) };
 }
 

@@ -34,6 +34,11 @@ it.each([
   ["a longer archive of identical lines takes a deleted one's name", simulateLogs, 51_622],
   ["a line is cut while the directory never rests", simulateLogs, 62_094],
   ["a log is replaced by its banner after an unseen rotation", simulateLogs, 72_524],
+  [
+    "short, unseen rotations start like their log while the directory never rests",
+    simulateLogs,
+    83_059,
+  ],
   ["an export that was put aside starts like a replaced one", simulateDrops, 50_239],
 ])("no line is lost or repeated when %s", async (_title, scenario, seed) => {
   const warnings = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
