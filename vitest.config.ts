@@ -41,6 +41,7 @@ export default defineConfig(({ mode }) => {
       ],
       setupFiles: [
         "vitest.setup.ts",
+        ...(process.env["QUORATE_STALLS"] ? ["tools/test-runner/src/stalls.ts"] : []),
         ...(process.env["QUORATE_INSTRUMENT"]
           ? ["packages/opentelemetry/test/instrument-all.ts"]
           : []),

@@ -18,6 +18,12 @@ import type { ProcessEvent } from "../src/supervisor/supervised-process.ts";
 
 const at = (port: number) => ({ host: "127.0.0.1", port });
 const FOUNDED: Members = { nodeIds: ["n1"], formerIds: [], addresses: { n1: at(7_001) } };
+/** Runs at a hundredth of real time, so that no request times out on a machine that stalls. */
+const SLOW_CLOCK = {
+  now: () => systemClock.now() / 100,
+  wallTime: () => systemClock.wallTime(),
+  setTimer: (delayMs, fire) => systemClock.setTimer(delayMs * 100, fire),
+};
 
 describe("the member list", () => {
   it("is the same for all processes, and rejects a conflicting change", async () => {
@@ -95,7 +101,7 @@ describe("the address in a request to add a node", () => {
 it("a new node's address is stored with its change, and never by a rejected request", async () => {
   await using store = await startLocalKv();
   const members = new MemberList(await store.client(), ["n1"], FOUNDED.addresses);
-  const network = createMemoryNetwork();
+  const network = createMemoryNetwork({}, { clock: SLOW_CLOCK });
   await using n1 = network.transport("n1");
   await using transport = network.transport("g1");
   await Promise.all([n1.start(), transport.start()]);

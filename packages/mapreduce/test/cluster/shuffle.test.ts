@@ -26,7 +26,7 @@ class TwoWorkers {
     from: new MemoryDisk(),
     to: new MemoryDisk(),
   };
-  readonly outputs: MapOutputs = new MapOutputs(this.disks.from, systemClock, 1_000);
+  readonly outputs: MapOutputs = new MapOutputs(this.disks.from, new VirtualClock(), 1_000);
   readonly #network = createMemoryNetwork();
   readonly alive: LiveWorkers = new LiveWorkers();
   #fetches = 0;
