@@ -46,6 +46,8 @@ export class LogArchives {
   readonly #context: SourceContext;
   readonly #stored: ArchiveList | undefined;
   readonly #checksums = new Map<string, Set<number>>();
+  /** By log, the creation time of its newest rotated file that has a stored position. */
+  readonly #rotatedAtMs = new Map<string, number>();
   readonly #listedAtMs: number;
   #isListed: boolean;
   /** The list that the checkpoints have, or will get. */
@@ -61,8 +63,10 @@ export class LogArchives {
     this.#isListed = this.#stored?.isSingleFile !== undefined;
     for (const [log, checksums] of this.#stored?.logs ?? []) this.#add(log, checksums);
     for (const [name, position] of context.positions) {
-      const { archives } = Object(position) as FilePosition;
+      const { archives, rotatedFrom, createdAtMs } = Object(position) as FilePosition;
       if (archives) this.#add(name, archives);
+      if (rotatedFrom && createdAtMs && createdAtMs > (this.#rotatedAtMs.get(rotatedFrom) ?? 0))
+        this.#rotatedAtMs.set(rotatedFrom, createdAtMs);
     }
   }
 
@@ -131,7 +135,7 @@ export class LogArchives {
     });
   }
 
-  /** Whether a file was written after an earlier version last saw its log, which is replaced now. */
+  /** Whether a file was written after an earlier version last saw its log. */
   #wasLog({ entry, logs }: ListedFile, listed: ReadonlyMap<string, ListedFile>): boolean {
     return logs.some((log) => {
       const position = this.#context.positions.get(log) as FilePosition | undefined;
@@ -140,7 +144,8 @@ export class LogArchives {
         return (entry.modifiedAtMs ?? -Infinity) > (this.#stored?.listedAtMs ?? Infinity);
       const successor = listed.get(log)?.entry;
       const isReplaced = !successor || isSameFile(successor, position) === false;
-      return isReplaced && (entry.modifiedAtMs ?? -Infinity) >= (position.createdAtMs ?? Infinity);
+      const sinceMs = isReplaced ? position.createdAtMs : this.#rotatedAtMs.get(log);
+      return (entry.modifiedAtMs ?? -Infinity) >= (sinceMs ?? Infinity);
     });
   }
 

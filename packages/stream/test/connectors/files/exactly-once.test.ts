@@ -78,6 +78,7 @@ it("half a line at the end of a full write buffer is no record, whatever the fil
 it.each([
   ["a cut copy equals a backup from before an upgrade", 31_491],
   ["a log is created and rotated during an upgrade", 33_413],
+  ["a log with only its banner is copied and truncated during an upgrade", 91_598],
   ["a truncated log starts like another log, and ends in half a line", 33_431],
 ])("each line is committed once if %s", async (_title, seed) => {
   await expect(simulateLogs(seed)).resolves.toBeUndefined();
