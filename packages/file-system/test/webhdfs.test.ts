@@ -192,6 +192,8 @@ it("lets an upload finish during stop, up to drainTimeoutMs", async () => {
 
 it("serves a reused connection during stop, and asks its client to leave", async () => {
   const server = await startServer();
+  // Time stands still, so that a stall does not use up the time that an idle connection gets.
+  using _ = vi.spyOn(systemClock, "now").mockReturnValue(systemClock.now());
   const { socket, exchange } = rawConnection(server.port);
   expect(await exchange(head("GET", "/?op=GETFILESTATUS"))).toContain("Connection: keep-alive");
   const upload = await startUpload(server.port, "/f", 4);

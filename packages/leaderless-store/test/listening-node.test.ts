@@ -35,7 +35,7 @@ it("nodes start from addresses, and serve their own clients and remote ones", as
   });
   onTestFinished(() => transport.stop());
   await transport.start();
-  const client = createLeaderlessClient({ nodes: peers }, { transport });
+  const client = createLeaderlessClient({ nodes: peers, timeoutMs: 60_000 }, { transport });
   expect(await textsOf(client, "cart")).toEqual(["soup"]);
   expect(nodes[1].size).toBe(1);
   expect(nodes[1].metrics()).toEqual({

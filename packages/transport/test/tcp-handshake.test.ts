@@ -184,7 +184,14 @@ describe("the handshake rejects, with a reason", () => {
   });
 
   it("the ID of a live, connected node, until that node stops", async () => {
-    const bob = tcpNode("bob", { handshakeTimeoutMs: 100 });
+    const clock = new VirtualClock();
+    const advancedUntil = async (promise) => {
+      let isDone = false;
+      void promise.then(() => (isDone = true));
+      for (; !isDone; await turn()) await clock.advance(1);
+      return promise;
+    };
+    const bob = tcpNode("bob", { handshakeTimeoutMs: 1_000 }, { clock });
     await bob.start();
     const peers = { bob: bob.address };
     const [one, other] = [tcpNode("alice", { peers }), tcpNode("alice", { peers })];
@@ -195,7 +202,7 @@ describe("the handshake rejects, with a reason", () => {
     other.onRequest("which", () => Uint8Array.of(2));
     const refused = nextDiagnostic("refused", "bob");
     await other.start();
-    expect(await refused).toMatchObject({
+    expect(await advancedUntil(refused)).toMatchObject({
       peer: "alice",
       reason: expect.stringMatching(
         /^bob is already connected to another node named alice, at 127\.0/,
@@ -206,7 +213,7 @@ describe("the handshake rejects, with a reason", () => {
     const again = nextPeerEvent(bob, "alice", "up");
     await one.stop();
     await down;
-    await again;
+    await advancedUntil(again);
     expect(await bob.request("alice", "which", EMPTY)).toEqual(Uint8Array.of(2));
   });
 
