@@ -154,8 +154,10 @@ function linkStatus(path: string): LinkStatus | undefined {
 function isStale(link: string): boolean {
   const directory = realpathSync.native(dirname(link));
   const target = resolve(directory, readlinkSync(link));
-  if (lstatSync(target, { throwIfNoEntry: false }) || !existsSync(dirname(target))) return false;
-  return realpathSync.native(dirname(target)) === directory;
+  const isBeside =
+    existsSync(dirname(target)) && realpathSync.native(dirname(target)) === directory;
+  const status = isBeside && lstatSync(target, { throwIfNoEntry: false });
+  return isBeside && (!status || (status.isSymbolicLink() && isStale(target)));
 }
 
 function isMountPoint(path: string): boolean {

@@ -179,7 +179,7 @@ describe("symbolic links", () => {
   it("to a removed file of their own directory are left out", () => {
     put("in/a.log");
     link("in/removed.log", "in/current.log");
-    symlinkSync("removed.log", join(directory, "in/latest.log"));
+    symlinkSync("current.log", join(directory, "in/latest.log"));
     link("in", "logs");
     expect(found(systemDisk, "in", "logs")).toEqual(["in/a.log", "logs/a.log"]);
   });
