@@ -160,7 +160,10 @@ export function continuousCases(consensus: Consensus): void {
     expect(warnings("QUORATE_RESTORE_WAITING")).toEqual([
       expect.stringContaining(`move ${last!.split("/").at(-1)} and the files after it`),
     ]);
-    await shared.remove(last!);
+    await (await shared.open(missing!, { create: "new" })).close();
+    await clock.advance(MINUTE);
+    expect(waiting.explain().join()).toContain(`move ${missing!.split("/").at(-1)} and the files`);
+    for (const path of [missing!, last!]) await shared.remove(path);
     expect(await done(waiting.read(soupOf))).toBe(933);
   });
 

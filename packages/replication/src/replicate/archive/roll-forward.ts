@@ -28,7 +28,7 @@ export async function historyOf(
 /**
  * Returns the newest state that a backup and the history of its cluster give.
  *
- * @throws {ReplicationError} `history-missing` if stored calls depend on a file that is missing.
+ * @throws {ReplicationError} `history-missing` or `damaged` if stored calls depend on such a file.
  */
 export async function rollForward(
   location: string,
@@ -45,13 +45,13 @@ export async function rollForward(
       replay.apply(record, LAST);
     }
   } catch (error) {
-    if (!(error instanceof ReplicationError && error.code === "history-missing")) throw error;
-    const next = reader.timeline.links.find(({ file }) => file.from > markIn(replay.place));
-    if (!next) throw error;
+    if (!(error instanceof ReplicationError)) throw error;
+    const next = reader.timeline.links.find(({ to }) => to > markIn(replay.place));
+    if (!next || (error.code !== "history-missing" && error.code !== "damaged")) throw error;
     const remedy =
-      "Put its files back or, to give up all later calls, move " +
+      "Restore that from a copy or, to give up all later calls, move " +
       `${next.file.name} and the files after it out of ${historyIn(location)}`;
-    throw new ReplicationError("history-missing", `${error.message}. ${remedy}`);
+    throw new ReplicationError(error.code, `${error.message}. ${remedy}`);
   }
   // The cluster was lost before it had stored the state of a migration or a restore.
   const { head } = reader.timeline;
