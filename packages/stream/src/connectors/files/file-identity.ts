@@ -301,6 +301,16 @@ export async function isLongerThan(file: InputFile, bytes: number): Promise<bool
   return false;
 }
 
+/** Returns the checksum of the decompressed file's first `bytes` bytes, or of all if it is shorter. */
+export async function checksumOfStart(file: InputFile, bytes: number): Promise<number> {
+  let checksum = 0;
+  for await (const { at, chunk } of textOf(file)) {
+    checksum = crc32(chunk.subarray(0, bytes - at), checksum);
+    if (at + chunk.length >= bytes) break;
+  }
+  return checksum;
+}
+
 /** Whether the file's last line has no line end. */
 export async function endsInLine(file: InputFile): Promise<boolean> {
   let last: number | undefined;

@@ -206,7 +206,7 @@ export class FileScan {
         if (isEqual || isSame) continues.push(known);
         isEdited ||= !isEqual && isSame === true;
       }
-      const isArchive = !isSelected && this.#archives.has(listed, fingerprint);
+      const isArchive = !isSelected && (await this.#archives.has(listed, file, fingerprint));
       const endsWithin = new Map<string, FilePosition>();
       for (const known of isArchive ? [] : related) {
         const end = !isEmpty(known) && (await fingerprint.endOfShorterCopy(file, known.position));

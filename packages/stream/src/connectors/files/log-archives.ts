@@ -2,9 +2,16 @@ import { posix } from "node:path";
 import { type Clock, FileSystemError } from "@quorate/runtime";
 import { emitWarning } from "@quorate/runtime/internal";
 import type { SourceContext } from "../../graph/connector.ts";
-import { type FilePosition, Fingerprint, isSameFile } from "./file-identity.ts";
+import {
+  checksumOfStart,
+  type FilePosition,
+  Fingerprint,
+  isSameFile,
+  SUM_BYTES,
+  unlessCorrupt,
+} from "./file-identity.ts";
 import type { FileListing, ListedFile } from "./file-listing.ts";
-import { type Entry, type InputDisk, withFile } from "./input-disk.ts";
+import { type Entry, type InputDisk, type InputFile, withFile } from "./input-disk.ts";
 import { isLogName } from "./log-names.ts";
 
 /** The split whose position is the `ArchiveList`. No file can have this name. */
@@ -15,6 +22,8 @@ export interface ArchiveList {
   readonly listedAtMs: number;
   /** The checksums of the archives of each log that was selected then. */
   readonly logs: readonly (readonly [log: string, checksums: readonly number[]])[];
+  /** By such a checksum, those of the first `LONG_BYTES` of its archives. Absent in earlier versions. */
+  readonly longer?: readonly (readonly [checksum: number, checksums: readonly number[]])[];
   /** Whether the source reads a single file. Absent in the lists of 0.3.0, which are incomplete. */
   readonly isSingleFile?: boolean;
   /** Whether the source has ever found a file. Until then, it refuses to skip dated subdirectories. */
@@ -35,6 +44,8 @@ const MAX_CLOCK_SKEW_MS = 60_000;
 const LISTED_BY_0_2 = /([.-]\d{8}|\.\d+)(\.(gz|zst))?$/;
 const LISTED_BY_0_3 = /[._-]\d{4}-\d\d-\d\d([T._-]\d+)*(\.log)?(\.(gz|zst))?$/;
 const SHOWN_NAMES = 3;
+/** Tells an archive from a later file with the same header, if that fills their fingerprints. */
+const LONG_BYTES = 2 ** 18;
 
 /**
  * Recognizes archives: rotated files that the options do not select, and that existed before the
@@ -46,6 +57,7 @@ export class LogArchives {
   readonly #context: SourceContext;
   readonly #stored: ArchiveList | undefined;
   readonly #checksums = new Map<string, Set<number>>();
+  readonly #longer: Map<number, readonly number[]>;
   /** By log, the creation time of its newest rotated file that has a stored position. */
   readonly #rotatedAtMs = new Map<string, number>();
   readonly #listedAtMs: number;
@@ -60,6 +72,7 @@ export class LogArchives {
     this.#stored = context.positions.get(ARCHIVES_SPLIT) as ArchiveList | undefined;
     this.#listedAtMs = this.#stored?.listedAtMs ?? clock.wallTime();
     this.#current = this.#stored;
+    this.#longer = new Map(this.#stored?.longer);
     this.#isListed = this.#stored?.isSingleFile !== undefined;
     for (const [log, checksums] of this.#stored?.logs ?? []) this.#add(log, checksums);
     for (const [name, position] of context.positions) {
@@ -81,7 +94,7 @@ export class LogArchives {
       if (isSelected || logs.length === 0 || this.#wasListed(file) || this.#wasLog(file, listed))
         continue;
       const fingerprint = await withFile(this.#disk, this.#listing.path(name), (opened) =>
-        Fingerprint.of(opened),
+        this.#inspect(opened),
       ).catch((error: unknown) => {
         if (!(error instanceof FileSystemError)) throw error;
       });
@@ -105,7 +118,8 @@ export class LogArchives {
     const isStored = keys.every((key) => this.#current?.[key] === facts[key]);
     if (isStored || this.#context.subtask > 0) return undefined;
     const logs = [...this.#checksums].map(([log, checksums]) => [log, [...checksums]] as const);
-    this.#current = { ...this.#stored, listedAtMs: this.#listedAtMs, logs, ...facts };
+    const lists = { logs, longer: [...this.#longer] };
+    this.#current = { ...this.#stored, listedAtMs: this.#listedAtMs, ...lists, ...facts };
     return this.#current;
   }
 
@@ -115,11 +129,32 @@ export class LogArchives {
   }
 
   /** Whether a file that the options do not select is an archive. */
-  has({ logs, entry }: ListedFile, { checksum }: Fingerprint): boolean {
+  async has(
+    { logs, entry }: ListedFile,
+    file: InputFile,
+    { checksum }: Fingerprint,
+  ): Promise<boolean> {
     const lists = logs.flatMap((log) => this.#checksums.get(log) ?? []);
     // Without a list, the log was selected, mounted or moved here since the first start.
     if (lists.length === 0) return logs.length > 0 && this.isOld(entry);
-    return lists.some((checksums) => checksums.has(checksum));
+    if (!lists.some((checksums) => checksums.has(checksum))) return false;
+    const longer = this.#longer.get(checksum);
+    if (!longer) return true;
+    // A file that is still being compressed is inspected again when it changes.
+    const long = await unlessCorrupt(checksumOfStart(file, LONG_BYTES));
+    return long === undefined || longer.includes(long);
+  }
+
+  /** Takes the fingerprint of an archive. After an upgrade, unlisted archives may have the same one. */
+  async #inspect(file: InputFile): Promise<Fingerprint> {
+    const fingerprint = await Fingerprint.of(file);
+    if (fingerprint.isShorterThan(SUM_BYTES) || this.#context.positions.size > 0)
+      return fingerprint;
+    const { checksum } = fingerprint;
+    const long = await unlessCorrupt(checksumOfStart(file, LONG_BYTES));
+    if (long !== undefined)
+      this.#longer.set(checksum, [...(this.#longer.get(checksum) ?? []), long]);
+    return fingerprint;
   }
 
   /** Whether an earlier version would have listed the file, had it existed at the first start. */

@@ -98,6 +98,33 @@ it("a log is read if it is renamed to the name of a deleted, equal rotation", as
   expect(runs.committed).toEqual(["a", "a"]);
 });
 
+it.each([
+  ["app.log.1", (text) => text],
+  ["app.log.1.gz", gzipSync],
+])(
+  "%s is read although its long header is that of an archive, which is not",
+  async (name, pack) => {
+    using _ = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    const runs = new Runs(SELECTIONS.names);
+    const { disk } = runs;
+    const header = "# a setting\n".repeat(500);
+    disk.write("app.log.9", `${header}archived\n`);
+    disk.write("app.log", header);
+    await runs.run({});
+    for (const line of ["one", "two"]) {
+      if (disk.has(name)) disk.rename(name, name.replace("1", "2"));
+      disk.append("app.log", `${line}\n`);
+      disk.write(name, pack(disk.bytesOf("app.log")));
+      disk.write("app.log", header);
+      // Compressing gives the archive a new time.
+      disk.write("app.log.9.gz", gzipSync(`${header}archived\n`));
+      if (disk.has("app.log.9")) disk.remove("app.log.9");
+      await runs.run({});
+    }
+    expect(runs.committed.filter((line) => !line.startsWith("#"))).toEqual(["one", "two"]);
+  },
+);
+
 it("a run without checkpoints reads a new archive that repeats its log, because no later run will", async () => {
   const runs = new Runs({});
   runs.disk.write("app.log", "a\nb\n");
