@@ -26,3 +26,18 @@ it.each(releases("forgotten-logs"))(
     expect(await readLogs(root)).toEqual(["new"]);
   },
 );
+
+it.each(releases("long-archives"))(
+  "a checkpoint of $release tells its archive from a rotation with the same long header",
+  async (recording) => {
+    const { readLogs } = await import(join(recording.folder, "program.mjs"));
+    const root = await storedData(recording);
+    const log = (name: string): string => join(root, "logs", name);
+    await rename(log("a.log.1"), log("a.log.3"));
+    await rename(log("a.log"), log("a.log.2"));
+    await appendFile(log("a.log.1"), `${"# a setting\n".repeat(500)}unseen\n`);
+    await appendFile(log("a.log"), "new\n");
+    const lines: string[] = await readLogs(root);
+    expect(lines.filter((line) => !line.startsWith("#"))).toEqual(["unseen", "new"]);
+  },
+);
