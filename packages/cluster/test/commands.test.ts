@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { stripVTControlCharacters } from "node:util";
+import { pidScope } from "@quorate/runtime/threads/internal";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { addClusterCommands, runProgram } from "../src/gateway/commands/index.ts";
 import { writeLoginPage } from "../src/gateway/admin-token.ts";
@@ -191,6 +192,13 @@ describe("the cluster commands", () => {
       expect([printed, errors]).toEqual(["no lock is held\n", ""]);
     });
 
+    it("call that port if up runs in another container, whose processes they cannot see", async () => {
+      const record = { port: port(), pid: 2 ** 31 - 1, scope: "another" };
+      await writeFile(join(data, "gateway.json"), JSON.stringify(record));
+      await run("locks", "--data", data);
+      expect([printed, errors]).toEqual(["no lock is held\n", ""]);
+    });
+
     it("call the port in the login page, which is all that release 0.3.0 writes", async () => {
       await run("locks", "--data", data);
       expect([printed, errors]).toEqual(["no lock is held\n", ""]);
@@ -200,7 +208,7 @@ describe("the cluster commands", () => {
       await recordPort(data, port());
       if (end === "has stopped") await removePort(data);
       // No system has a process with this ID.
-      const killed = JSON.stringify({ port: port(), pid: 2 ** 31 - 1 });
+      const killed = JSON.stringify({ port: port(), pid: 2 ** 31 - 1, scope: pidScope() });
       if (end === "was killed") await writeFile(join(data, "gateway.json"), killed);
       const directory = end === "never ran" ? join(data, "missing") : data;
       await run("locks", "--data", directory);

@@ -1,8 +1,7 @@
-import { createHash, randomUUID } from "node:crypto";
-import { readlinkSync } from "node:fs";
-import { hostname } from "node:os";
+import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { FileSystemError } from "@quorate/runtime";
+import { hasProcessEnded, pidScope } from "@quorate/runtime/threads/internal";
 import type { Disk } from "../disk/disk.ts";
 
 /** Creates a run ID that contains the process ID, so that a later run can detect orphaned files. */
@@ -27,7 +26,7 @@ export function leftByKilledRuns(
     const [run, pid, scope] = RUN_ID.exec(name) ?? [];
     const path = join(directory, name);
     if (run === undefined || path !== pathOf(run)) return [];
-    return scope === pidScope() && !isAlive(Number(pid)) ? [path] : [];
+    return hasProcessEnded(Number(pid), scope!) ? [path] : [];
   });
 }
 
@@ -49,28 +48,5 @@ export function removeLeftovers(disk: Disk, paths: readonly string[]): void {
     } catch (error) {
       if (!(error instanceof FileSystemError)) throw error;
     }
-  }
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== "ESRCH"; // EPERM means another user's process.
-  }
-}
-
-/** Identifies the machine or container within which process IDs are meaningful. */
-function pidScope(): string {
-  const names = `${hostname()} ${pidNamespace()}`;
-  return createHash("sha256").update(names).digest("hex").slice(0, 8);
-}
-
-/** The PID namespace on Linux. Empty elsewhere, or if /proc is not mounted. */
-function pidNamespace(): string {
-  try {
-    return readlinkSync("/proc/self/ns/pid");
-  } catch {
-    return "";
   }
 }
