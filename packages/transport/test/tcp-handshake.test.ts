@@ -186,9 +186,8 @@ describe("the handshake rejects, with a reason", () => {
   it("the ID of a live, connected node, until that node stops", async () => {
     const clock = new VirtualClock();
     const advancedUntil = async (promise) => {
-      let isDone = false;
-      void promise.then(() => (isDone = true));
-      for (; !isDone; await turn()) await clock.advance(1);
+      const isDone = () => Promise.race([promise.then(() => true), turn().then(() => false)]);
+      while (!(await isDone())) await clock.advance(1);
       return promise;
     };
     const bob = tcpNode("bob", { handshakeTimeoutMs: 1_000 }, { clock });
