@@ -6,7 +6,8 @@ import { BuiltCommand } from "@quorate/test-kit/built-command";
 import { COMMAND } from "../../src/all-in-one.ts";
 import { releases, unpacked } from "./releases.ts";
 
-const TIMEOUT_MS = 180_000;
+/** A test starts a whole cluster twice, which takes minutes on a slow and busy machine. */
+const TIMEOUT_MS = 600_000;
 const DISTRICTS = ["Altona", "Barmbek", "Harburg"];
 
 /** The orders that `data/fill-cluster.mjs` placed. */
