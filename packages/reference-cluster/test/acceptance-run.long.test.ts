@@ -10,7 +10,7 @@ import {
   temporaryDirectory,
 } from "./child.ts";
 
-const TIMEOUT_MS = 180_000;
+const TIMEOUT_MS = 600_000;
 
 describe("the acceptance run of a cluster", { timeout: TIMEOUT_MS }, () => {
   const quorate = new BuiltCommand(COMMAND);

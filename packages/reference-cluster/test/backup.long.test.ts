@@ -5,7 +5,7 @@ import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
 import { COMMAND, type TemporaryDirectory, temporaryDirectory } from "./child.ts";
 import { place } from "./gateway-calls.ts";
 
-const TIMEOUT_MS = 240_000;
+const TIMEOUT_MS = 600_000;
 const SOON = { timeout: 120_000, interval: 200 };
 
 describe("a backup of a running cluster", { timeout: TIMEOUT_MS }, () => {

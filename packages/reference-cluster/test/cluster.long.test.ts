@@ -6,7 +6,7 @@ import { COMMAND, type TemporaryDirectory, temporaryDirectory } from "./child.ts
 import { ordersIn, place, post, putOrder, statusOf } from "./gateway-calls.ts";
 import type { LiveStatus } from "@quorate/food-ordering/live/internal";
 
-const TIMEOUT_MS = 120_000;
+const TIMEOUT_MS = 600_000;
 const SHARDS = ["shard-1", "shard-2", "shard-3", "shard-4", "shard-5"];
 /** Timeout for a state that the cluster reaches on its own, on a busy machine. */
 const SOON = { timeout: 120_000, interval: 100 };

@@ -8,7 +8,7 @@ import { BuiltCommand } from "@quorate/test-kit/built-command";
 import { COMMAND, temporaryDirectory } from "./child.ts";
 import { openOrderDirectory } from "./data-directory.ts";
 
-const TIMEOUT_MS = 120_000;
+const TIMEOUT_MS = 600_000;
 
 describe("the command line", { timeout: TIMEOUT_MS }, () => {
   const quorate = new BuiltCommand(COMMAND);

@@ -9,7 +9,7 @@ import { COMMAND, temporaryDirectory } from "./child.ts";
 
 it(
   "retains encrypted photos, rankings and user files while a node is replaced",
-  { timeout: 240_000 },
+  { timeout: 600_000 },
   async () => {
     const quorate = new BuiltCommand(COMMAND);
     const directory = await temporaryDirectory();

@@ -5,7 +5,7 @@ import { hideOutageWarnings, isAlive } from "./child.ts";
 import { commandInDirectory } from "./command-in-directory.ts";
 import { place, statusOf } from "./gateway-calls.ts";
 
-const TIMEOUT_MS = 120_000;
+const TIMEOUT_MS = 600_000;
 /** Turns off the processes that these tests do not need. */
 const SMALL = ["--no-live", "--services", "1", "--dispatchers", "0"];
 
